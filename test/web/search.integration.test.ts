@@ -152,6 +152,18 @@ describe("the console's search, on a site with 1,477 VMs", () => {
     assert.deepEqual(problems, []);
   });
 
+  it('Enter in Ctrl-K opens the match of the whole text, even if the results of its beginning are still shown', async () => {
+    const { page } = await open('#/');
+    const { type, option } = palette(page);
+    await type('vm-1');
+    await option('All matching VMs').waitFor();
+    const held = Promise.withResolvers();
+    await page.route(/search=vm-12/, async (route) => held.promise.then(() => route.continue()));
+    await page.keyboard.type('2\n');
+    held.resolve(undefined);
+    await page.waitForURL(/#\/vms\/vm-12$/);
+  });
+
   it('a user sorts the VMs by address, copies the address of one, and returns to the same list', async () => {
     const { page, problems } = await open('#/vms?text=10.10.2.');
     const { press, rows } = tablePage(page);

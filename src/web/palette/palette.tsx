@@ -15,28 +15,34 @@ interface PaletteProps {
   readonly onClose: () => void;
 }
 
+interface Found {
+  readonly text: string;
+  readonly entries: readonly PaletteEntry[];
+}
+
 /** The command palette, which finds networks, allocations, VMs, pages, and actions from the keyboard. */
 export function Palette({ client, commands, onClose }: PaletteProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [text, setText] = useState('');
-  const [found, setFound] = useState<readonly PaletteEntry[]>([]);
+  // The results of the previous text stay in view until the next ones arrive.
+  const [found, setFound] = useState<Found>({ text: '', entries: [] });
+  const [isEntered, setEntered] = useState(false);
   const [error, setError] = useState<unknown>();
   const [chosen, setChosen] = useState(0);
   const wanted = text.trim();
 
   useEffect(() => dialog.current?.showModal(), []);
   useEffect(() => {
-    setChosen(0);
     setError(undefined);
     if (wanted.length < SHORTEST) {
-      setFound([]);
+      setFound({ text: wanted, entries: [] });
       return undefined;
     }
 
     let isCurrent = true;
     const timer = setTimeout(() => {
       findEntries(client, wanted).then(
-        (result) => isCurrent && setFound(result),
+        (entries) => isCurrent && setFound({ text: wanted, entries }),
         (problem: unknown) => isCurrent && setError(problem),
       );
     }, PAUSE_MS);
@@ -46,7 +52,9 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
     };
   }, [client, wanted]);
 
-  const entries = [...historyOf(wanted), ...matching(commands, wanted), ...found];
+  const instant = [...historyOf(wanted), ...matching(commands, wanted)];
+  const entries = [...instant, ...found.entries];
+  const isSearching = found.text !== wanted;
   const open = (entry: PaletteEntry | undefined) => {
     if (!entry) return;
     onClose();
@@ -62,8 +70,19 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
   };
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
-    open(entries[chosen]);
+    if (isSearching && chosen >= instant.length) setEntered(true);
+    else open(entries[chosen]);
   };
+  const change = (typed: string) => {
+    setText(typed);
+    setChosen(0);
+    setEntered(false);
+  };
+
+  // Enter was pressed before the results of the text had arrived.
+  useEffect(() => {
+    if (isEntered && !isSearching) open(found.entries[0]);
+  }, [isEntered, isSearching]);
 
   return (
     <dialog
@@ -85,7 +104,7 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
           autocomplete="off"
           spellcheck={false}
           value={text}
-          onInput={({ currentTarget }) => setText(currentTarget.value)}
+          onInput={({ currentTarget }) => change(currentTarget.value)}
           onKeyDown={move}
         />
         <ErrorMessage error={error} />
@@ -105,7 +124,9 @@ export function Palette({ client, commands, onClose }: PaletteProps) {
             </li>
           ))}
         </ul>
-        {entries.length === 0 && <p class="empty">Nothing matches.</p>}
+        {entries.length === 0 && error === undefined && (
+          <p class="empty">{isSearching ? 'Searching …' : 'Nothing matches.'}</p>
+        )}
         <footer class="hint">
           <span>
             <kbd>↑</kbd> <kbd>↓</kbd> choose
