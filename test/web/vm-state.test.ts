@@ -13,6 +13,7 @@ describe('the state of a VM in the list', () => {
       [{}, 'Seen'],
       [{ seen_at: undefined }, 'Allocated'],
       [{ conflict_with: '52:54:00:00:00:02', host: 'dead' }, 'Conflict'],
+      [{ reported_conflict: true, conflict_accepted: true }, 'Conflict'],
       [{ host: 'dead' }, 'Hypervisor dead'],
       [{ host: 'offline' }, 'Hypervisor offline'],
       [{ missing: true }, 'VM not found'],

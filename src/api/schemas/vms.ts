@@ -288,6 +288,9 @@ export const ListedVm = Type.Object({
     Type.String({ description: 'the MAC of another device that uses one of its addresses' }),
   ),
   conflict_accepted: Type.Optional(Type.Boolean({ description: 'true if the drift of each such conflict is ignored' })),
+  reported_conflict: Type.Optional(
+    Type.Boolean({ description: 'true if hosts or providers report that it shares an address, or runs twice' }),
+  ),
   missing: Type.Optional(Type.Boolean({ description: 'true if the last list of live VMs lacked it' })),
 });
 export type ListedVm = Static<typeof ListedVm>;

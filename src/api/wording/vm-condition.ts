@@ -19,7 +19,7 @@ export function vmConditionOf(vm: ListedVm, hosts: readonly Host[]): VmCondition
   const host = hosts.find(({ name }) => name === vm.host);
   const servedBy = ({ networks }: Host) =>
     vm.nics.filter(({ addresses }) => addresses.some(({ network_id }) => networks.some(({ id }) => id === network_id)));
-  if (vm.conflict_with !== undefined && !vm.conflict_accepted) return 'conflict';
+  if (vm.reported_conflict ?? (vm.conflict_with !== undefined && !vm.conflict_accepted)) return 'conflict';
   if (host?.status === 'dead') return 'host dead';
   if (host?.status === 'offline') return 'host offline';
   if (vm.missing || host?.missing_vms?.some(({ vm_id }) => vm_id === (vm.linked_uuid ?? vm.vm_id))) return 'missing';

@@ -267,7 +267,7 @@ export class HostLists {
    *
    * @param vmId only those about this VM
    */
-  async conflicts(scope: Scope, vmId?: string): Promise<ListConflict[]> {
+  async conflicts(scope: Scope, vmId?: string, limit = MAX_LIST_ALARMS): Promise<ListConflict[]> {
     const slicer = new TimeSlicer(scope.isAbandoned);
     const shared = new Map<string, ListConflict>();
     const refused = new Map<string, ListConflict>();
@@ -278,10 +278,10 @@ export class HostLists {
 
       const isWanted = vmId === undefined || isSameVm(alarm.vm_id, vmId) || isSameVm(alarm.owner ?? '', vmId);
       const found = alarm.code ? refused : shared;
-      if (isWanted && found.size < MAX_LIST_ALARMS) found.set(`${alarm.vrf} ${alarm.problem}`, alarm);
-      if (shared.size === MAX_LIST_ALARMS) break;
+      if (isWanted && found.size < limit) found.set(`${alarm.vrf} ${alarm.problem}`, alarm);
+      if (shared.size === limit) break;
     }
-    return [...shared.values(), ...refused.values()].slice(0, MAX_LIST_ALARMS);
+    return [...shared.values(), ...refused.values()].slice(0, limit);
   }
 
   /** A saved response may be stale, so an offer counts only after a loss. */

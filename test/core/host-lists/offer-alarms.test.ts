@@ -33,6 +33,21 @@ describe('what offers cannot bring back after a loss', () => {
     assert.deepEqual(await alarms(), []);
   });
 
+  it('the list of VMs marks each VM whose address another host reports too, for as long as the conflict lasts', async (t) => {
+    const { admin, allocate, offer } = await startRestored(t);
+    const marked = async () =>
+      (await admin.vms.page({}, { limit: 10 })).rows.flatMap(({ vm_id, reported_conflict }) =>
+        reported_conflict ? vm_id : [],
+      );
+    await allocate('new', { host: 'hv2' });
+    await allocate('other', { host: 'hv2' });
+    await offer([GUEST]);
+    assert.deepEqual(await marked(), ['new']);
+
+    await offer([]);
+    assert.deepEqual(await marked(), []);
+  });
+
   it('a shared address comes before any number of other problems', async (t) => {
     const { allocate, offer, alarms } = await startRestored(t);
     await allocate('new', { host: 'hv2' });

@@ -20,7 +20,7 @@ import { declarationOf, moveOf, vmEditOf, vmPreconditionOf } from '../requests/v
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
-import { viewObserved } from '../views/listed-vm-view.ts';
+import { conflictTestOf, viewObserved } from '../views/listed-vm-view.ts';
 import { VmViews } from '../views/vm-view.ts';
 import { addWarnings } from '../warning.ts';
 
@@ -32,7 +32,7 @@ const addressesOf = (vm: Vm | undefined) => vm?.nics.flatMap(({ addresses }) => 
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, vmEdits, vmRestores, sightings, strangers, chains, hosts }: UseCases,
+  { vmDirectory, vmChanges, vmEdits, vmRestores, sightings, strangers, chains, hosts, hostLists, drifts }: UseCases,
   log: HttpLog,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -63,6 +63,10 @@ export function vmHandlers(
     'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, q, ...rest } }) => {
       const scope = scopeOf(ctx);
       const filter = { ...rest, text: q };
+      const isInConflict = conflictTestOf(
+        await hostLists.conflicts(scope, undefined, Infinity),
+        await drifts.providerConflicts(scope),
+      );
       const inOrderOfAddresses = () => {
         const after = parseCursor(cursor, (text) => (parseListPosition(text) ? text : undefined));
         return vmDirectory.list(scope, { ...filter, after });
@@ -73,7 +77,8 @@ export function vmHandlers(
         sort === undefined
           ? inOrderOfAddresses()
           : vmDirectory.sorted(scope, filter, { sort, limit, after: parseCursor(cursor, parseSortKey) }),
-        ({ vm }) => Object.assign(view.vm(vm), viewObserved(sightings, vm)),
+        ({ vm }) =>
+          Object.assign(view.vm(vm), viewObserved(sightings, vm), isInConflict(vm) && { reported_conflict: true }),
         ({ position }) => position,
       );
     },

@@ -1,6 +1,23 @@
 import type { ListedVm, Vm as VmResponse } from '../../../api/schemas/vms.ts';
+import { foldVm } from '../../../base/uuid.ts';
+import type { ListConflict } from '../../../core/host-lists/findings.ts';
 import type { SeenConflict, Sightings } from '../../../features/hypervisors/sightings/sightings.ts';
 import type { Vm } from '../../../features/hypervisors/vms/vm.ts';
+import type { ProviderConflict } from '../../../features/hypervisors/why/other-conflicts.ts';
+
+/** Returns a test of whether a VM is part of a conflict that hosts or providers have reported, and that no agent need have seen. */
+export function conflictTestOf(
+  ofHosts: readonly ListConflict[],
+  ofProviders: readonly ProviderConflict[],
+): (vm: Vm) => boolean {
+  const keyOf = (vrf: string, id = '') => `${vrf} ${foldVm(id)}`;
+  const keys = new Set([
+    ...ofHosts.flatMap(({ code, vrf, vm_id, owner }) => (code ? [] : [keyOf(vrf, vm_id), keyOf(vrf, owner)])),
+    ...ofProviders.flatMap(({ isAccepted, vrf, owner }) => (isAccepted ? [] : keyOf(vrf, owner))),
+  ]);
+  return ({ id, nics }) =>
+    keys.size > 0 && nics.some(({ addresses }) => addresses.some(({ network }) => keys.has(keyOf(network.vrf, id))));
+}
 
 /** Returns the fields that only the list has: a VM's age, and what agents and lists of live VMs have reported about it. */
 export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm, keyof VmResponse> {
