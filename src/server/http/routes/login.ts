@@ -8,6 +8,7 @@ import type { Authenticator } from '../../oidc/authenticator.ts';
 import type { Tokens } from '../../../core/tokens.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { attemptName, attemptNames, cookieOf, cookieText, newSession } from '../session.ts';
+import { showSignInRefusal } from '../sign-in-refusal.ts';
 
 const ATTEMPT_S = 600;
 /** Limits the cookies of pending sign-ins. A page of another site can start any number, and requests with too many cookies are refused. */
@@ -24,7 +25,7 @@ export interface BrowserLogin {
 export function loginRouter({ login, authenticator }: BrowserLogin): Router {
   const router = new Router({ sensitive: true });
 
-  router.get('/login', async (ctx) => {
+  router.get('/login', showSignInRefusal, async (ctx) => {
     const { location, attempt } = await login.begin(pathIn(ctx, ctx.query.next));
     const text = Buffer.from(JSON.stringify(attempt)).toString('base64url');
     const others = attemptNames(ctx.req);
@@ -32,7 +33,7 @@ export function loginRouter({ login, authenticator }: BrowserLogin): Router {
     redirect(ctx, location, ...deleted, cookieText(attemptName(attempt.state), text, ATTEMPT_S));
   });
 
-  router.get(CALLBACK, async (ctx) => {
+  router.get(CALLBACK, showSignInRefusal, async (ctx) => {
     const name = attemptName(String(ctx.query.state));
     const attempt = attemptIn(cookieOf(ctx.req, name));
     if (!attempt) {

@@ -85,6 +85,14 @@ describe('people who sign in with a browser', () => {
     assert.match(await eve.response.text(), /no role/);
   });
 
+  it('a refused sign-in is a page with a way back for a browser, and JSON for a program', async () => {
+    const callback = (Accept: string) => fetch(`${server.url}/login/callback?state=old`, { headers: { Accept } });
+    const page = await callback('text/html');
+    assert.equal(page.status, 401);
+    assert.match(await page.text(), /<h1>You are not signed in<.*<a [^>]*href="..\/">Back to the sign-in page/s);
+    assert.equal((await (await callback('*/*')).json()).code, 'unauthorized');
+  });
+
   it("after sign-in, the browser is redirected to the home page if the sign-in link's return URL points to another site", async () => {
     for (const next of ['https://evil.test/', '//evil.test', '/\\evil.test', '/\tx']) {
       const browser = new Browser();
