@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Router, RouterContext } from '@koa/router';
 import Koa from 'koa';
 import type { AppOptions } from './app-options.ts';
 import { anonymous } from './access.ts';
@@ -117,15 +116,6 @@ export function createApp(options: AppOptions): Koa {
   app.use(admit);
   if (options.revisions) app.use(revisionHeader(options.revisions));
   if (options.cluster) app.use(reportLostQuorum(options.health));
-  app.use(unrouted);
-  app.use(rootLinks);
-
-  if (options.login || options.consoleFiles) {
-    if (limits) app.use(limitLogin(limits));
-    app.use(outsideApi(sessionRouter(identify, options)));
-  }
-  if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
-  if (options.login) app.use(outsideApi(loginRouter(options.login)));
 
   const addNames = dotmacNames(options.useCases.listing);
   const { revisions, stalls, published, refusedAgents = new RefusedAgents() } = options;
@@ -147,6 +137,17 @@ export function createApp(options: AppOptions): Koa {
     };
     app.use(createRouter(CLUSTER_ENDPOINTS, handlers, router).routes());
   }
+
+  // These come last, so that they cost a call of the API nothing.
+  app.use(unrouted);
+  app.use(rootLinks);
+
+  if (options.login || options.consoleFiles) {
+    if (limits) app.use(limitLogin(limits));
+    app.use(sessionRouter(identify, options).routes());
+  }
+  if (options.consoleFiles) app.use(consolePages(options.consoleFiles));
+  if (options.login) app.use(loginRouter(options.login).routes());
 
   return app;
 }
@@ -211,12 +212,6 @@ function nodeHandlers(
     ...metricsHandlers(metrics),
     ...openApiHandlers(version),
   };
-}
-
-/** Wraps a router that has no routes below `/api/`, so that API requests skip it. */
-function outsideApi(router: Router): Koa.Middleware {
-  const dispatch = router.routes();
-  return (ctx, next): unknown => (ctx.request.path.startsWith('/api/') ? next() : dispatch(ctx as RouterContext, next));
 }
 
 function limitLogin(limits: RateLimits): Koa.Middleware {
