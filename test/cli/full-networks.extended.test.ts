@@ -166,6 +166,21 @@ describe('a full network', () => {
     assert.deepEqual(await named(), ['10.2.0.0/30', '10.9.0.0/29']);
   });
 
+  it('a tiny network is named once it has refused a VM, and until it has room again', async (t) => {
+    const { must, run, problems } = await start(t);
+    const named = async () => (await problems()).map(({ problem }) => /([\d./]+)\)? is full/.exec(problem)?.[1]);
+    await must(
+      'network add 10.2.0.0/29 --name small --gateway first --cooldown 0',
+      ...[...'abcde'].map((vm) => `allocate ${vm} -n small`),
+    );
+    assert.deepEqual(await named(), []);
+
+    assert.notEqual((await run('allocate f -n small')).code, 0);
+    assert.deepEqual(await named(), ['10.2.0.0/29']);
+    await must('release --vm a', 'release --vm b');
+    assert.deepEqual(await named(), []);
+  });
+
   it('a full pool is a warning, which ends when the pool is widened as advised', async (t) => {
     const { must, problems } = await start(t);
     await must('pool add vip -n vms --range 10.1.0.14', 'allocate -n vms --pool vip');

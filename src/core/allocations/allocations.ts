@@ -64,7 +64,7 @@ const PART = 80;
 
 /** The use cases that change allocations. */
 export class Allocations {
-  readonly counters = new AllocationCounters();
+  readonly counters = new AllocationCounters((error) => this.#core.rooms.noteExhausted(error));
   readonly #core: Core;
   readonly #transactions: Committing;
   readonly #visibility: Visibility;

@@ -9,6 +9,11 @@ export class AllocationCounters {
   exhausted = 0;
   /** Requests that failed for another reason than exhaustion, such as an address that is taken. */
   refused = 0;
+  readonly #onExhausted: (error: PoolError) => void;
+
+  constructor(onExhausted: (error: PoolError) => void) {
+    this.#onExhausted = onExhausted;
+  }
 
   allocated(results: Iterable<AllocationResult>): void {
     for (const { created } of results) {
@@ -18,7 +23,11 @@ export class AllocationCounters {
   }
 
   failed(error: unknown, count: number): void {
-    if (error instanceof PoolError && error.code === 'pool_exhausted') this.exhausted += count;
-    else this.refused += count;
+    if (error instanceof PoolError && error.code === 'pool_exhausted') {
+      this.exhausted += count;
+      this.#onExhausted(error);
+    } else {
+      this.refused += count;
+    }
   }
 }

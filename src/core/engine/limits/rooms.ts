@@ -1,8 +1,10 @@
 import type { Steps } from '../../../base/collections/steps.ts';
+import type { PoolError } from '../../../base/errors.ts';
+import { DAY_MS } from '../../../base/time-units.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { markOf } from '../../own-labels.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import { type NetworkRoom, roomIn, withinLimits } from '../../pool/decide/choice/room.ts';
+import { isTiny, type NetworkRoom, roomIn, withinLimits } from '../../pool/decide/choice/room.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Strangers } from '../../pool/network/strangers.ts';
@@ -26,6 +28,8 @@ interface Counted {
 
 /** How long counts are kept while there are sightings, in milliseconds. A sighting lapses without an event. */
 const KEPT_MS = 30_000;
+/** How long a tiny network that has refused a VM is watched like any other, in milliseconds. */
+const WATCHED_MS = DAY_MS;
 
 /** Tells every report, warning, and metric how many new VMs fit. It examines a network again only after a change. */
 export class Rooms {
@@ -33,9 +37,18 @@ export class Rooms {
   #known = new WeakMap<Network, Counted>();
   /** The state outside the networks for which the known counts are valid. */
   #state = '';
+  /** When each tiny network has last refused a VM, by the network's ID. It is not stored, and the next refusal renews it. */
+  readonly #refusedAt = new Map<string, number>();
 
   constructor(options: RoomsOptions) {
     this.#options = options;
+  }
+
+  /** Notes a `pool_exhausted` error. A tiny network is usually meant to be full, but not if VMs are turned away from it. */
+  noteExhausted({ details: { network: id, vm_id } }: PoolError): void {
+    const { transactions } = this.#options;
+    const network = typeof id === 'string' && vm_id !== undefined ? transactions.local().find(id) : undefined;
+    if (network && isTiny(network)) this.#refusedAt.set(network.id, transactions.now());
   }
 
   async of(scope: Scope, network: Network): Promise<NetworkRoom> {
@@ -58,7 +71,8 @@ export class Rooms {
 
   /** Returns a function that counts the room in a network. Use it for one request only, because it reads devices and tenants once. */
   async counter(scope: Scope): Promise<(network: Network) => Steps<NetworkRoom>> {
-    const { transactions, quotas, strangers, isInDemand } = this.#options;
+    const { transactions, quotas, strangers } = this.#options;
+    const isInDemand = (network: Network) => this.#refusedAt.has(network.id) || this.#options.isInDemand(network);
     const known = this.#stillKnown();
     const candidatesIn = await new TimeSlicer(scope.isAbandoned).run(strangers.candidates());
     const space = transactions.local(); // this ends the cool-downs that are due
@@ -90,7 +104,10 @@ export class Rooms {
 
   #stillKnown(): WeakMap<Network, Counted> {
     const { transactions, strangers } = this.#options;
-    const state = [strangers.version, strangers.isEmpty || Math.floor(transactions.now() / KEPT_MS)].join();
+    const now = transactions.now();
+    for (const [id, at] of this.#refusedAt) if (now - at > WATCHED_MS) this.#refusedAt.delete(id);
+
+    const state = [strangers.version, strangers.isEmpty || Math.floor(now / KEPT_MS), ...this.#refusedAt.keys()].join();
     if (state !== this.#state) this.#known = new WeakMap();
     this.#state = state;
     return this.#known;

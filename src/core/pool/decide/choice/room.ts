@@ -249,7 +249,7 @@ function lowestFree({ freeSpace }: Network, isSkipped: (offset: bigint) => boole
 }
 
 /** Whether a network is so small that it is meant to be full. One whose addresses are all reserved or excluded only documents them. */
-function isTiny(network: Network): boolean {
+export function isTiny(network: Network): boolean {
   const { size } = network.assignable;
   if (size >= MIN_SIZE) return false;
   return size === 0n || network.reservations.size === 0 || sizeWithoutReservations(network) < MIN_SIZE;
