@@ -1,4 +1,10 @@
-import { type HashList, isMostlyKnown, keyAt, RepeatedHashes } from '../../base/collections/repeated-hashes.ts';
+import {
+  ENTRY_WORDS,
+  type HashList,
+  isMostlyKnown,
+  keyAt,
+  RepeatedHashes,
+} from '../../base/collections/repeated-hashes.ts';
 import type { Span } from '../../base/collections/span.ts';
 import type { Allocation } from '../../core/pool/allocation/allocation.ts';
 import { factMaskOf, type RecordCursor } from '../../core/pool/table/record-cursor.ts';
@@ -6,6 +12,8 @@ import type { Network } from '../../core/pool/network/network.ts';
 import { NUMBER_OF, WIDE } from '../../core/pool/table/record-format.ts';
 
 const HOSTNAME = factMaskOf('hostname');
+/** The number by which a cursor finds the VM's ID. */
+const VM_ID = 0;
 const DOT = 0x2e;
 const HAS_DOT = 0x100;
 /** The bit in which lowercase and uppercase ASCII letters differ. */
@@ -41,14 +49,14 @@ export function ownSpanOf(network: Network, { first, last }: Span): Span {
   return { first: range && range.offset < first ? range.last + 1n : first, last };
 }
 
-/** Finds the allocations whose DNS name may occur twice in a VRF. It compares hashes, which take only 8 bytes for each name. */
+/** Finds the allocations whose DNS name may belong to several VMs of a VRF. It compares hashes, which take only 12 bytes for each name. */
 export class NameHashes {
   readonly #seed: number;
   readonly #encoder = new TextEncoder();
   /** The hash of the most recent name. */
   readonly #hash = new Int32Array(2);
   /** The hashes collected since the last {@link take}. `#length` is the number of words in use. */
-  readonly #noted = new Int32Array(2 * MAX_NOTED);
+  readonly #noted = new Int32Array(ENTRY_WORDS * MAX_NOTED);
   #length = 0;
   /** The cached search of each view, least recently used first. */
   readonly #searches = new Map<string, RepeatedHashes>();
@@ -62,10 +70,12 @@ export class NameHashes {
   noter(network: Network): (cursor: RecordCursor) => void {
     const hash = this.#hash;
     const hasName = this.#hasher(network);
+    const hashId = (bytes: Uint8Array, from: number, until: number) => exactHashOf(this.#seed, bytes, from, until);
     return (cursor) => {
       if (!hasName(cursor)) return;
       this.#noted[this.#length++] = hash[0] as number;
       this.#noted[this.#length++] = hash[1] as number;
+      this.#noted[this.#length++] = cursor.scan(VM_ID, hashId) ?? 0;
     };
   }
 
@@ -77,7 +87,7 @@ export class NameHashes {
   }
 
   /**
-   * Yields, in order, the allocations whose hash occurs more than once in the spans. In between, it yields the units of work done, so that
+   * Yields, in order, the allocations whose hash several VMs have in the spans. In between, it yields the units of work done, so that
    * the caller can pause.
    *
    * @param view a cache key, which should be the same for calls with mostly the same spans; it affects only the speed
@@ -141,6 +151,16 @@ export class NameHashes {
       return true;
     };
   }
+}
+
+/** Unlike names, the IDs of two VMs may differ only in case. */
+function exactHashOf(seed: number, bytes: Uint8Array, from: number, until: number): number {
+  let hash = seed;
+  for (let at = from; at < until; at++) {
+    hash = Math.imul(hash ^ (bytes[at] as number), 0xc2b2ae35);
+    hash ^= hash >>> 15;
+  }
+  return hash;
 }
 
 /**

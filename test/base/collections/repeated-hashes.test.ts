@@ -1,25 +1,32 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type HashList, keyAt, RepeatedHashes } from '../../../src/base/collections/repeated-hashes.ts';
+import { ENTRY_WORDS, type HashList, keyAt, RepeatedHashes } from '../../../src/base/collections/repeated-hashes.ts';
 import { sized } from '../../support/size.ts';
 
 const LISTS = 40;
 /** Every fourth hash has the same lower word, so that they meet in filters and slots. */
-const listOf = (values: readonly number[]) =>
-  Int32Array.from(values.flatMap((n) => [n % 4 === 0 ? 0 : Math.imul(n, 0x9e3779b1), Math.imul(n, 0x85ebca6b)]));
+const entryOf = (n: number, owner: number) => [
+  n % 4 === 0 ? 0 : Math.imul(n, 0x9e3779b1),
+  Math.imul(n, 0x85ebca6b),
+  owner,
+];
+const listOf = (values: readonly number[], owner = 0) => Int32Array.from(values.flatMap((n) => entryOf(n, owner)));
 const ownValues = (index: number) => Array.from({ length: 10 }, (_, n) => 1000 + 10 * index + n);
 
 /** The obvious way. */
 function countAll(lists: readonly HashList[]) {
-  const holders = new Map<number, HashList[]>();
+  const holders = new Map<number, { list: HashList; owner: number }[]>();
   for (const list of lists) {
-    for (let at = 0; at < list.length; at += 2) {
-      holders.set(keyAt(list, at), [...(holders.get(keyAt(list, at)) ?? []), list]);
+    for (let at = 0; at < list.length; at += ENTRY_WORDS) {
+      holders.set(keyAt(list, at), [...(holders.get(keyAt(list, at)) ?? []), { list, owner: list[at + 2]! }]);
     }
   }
-  const repeated = [...holders].filter(([, { length }]) => length > 1);
-  return { keys: new Set(repeated.map(([key]) => key)), lists: new Set(repeated.flatMap(([, all]) => all)) };
+  const repeated = [...holders].filter(([, all]) => new Set(all.map(({ owner }) => owner)).size > 1);
+  return {
+    keys: new Set(repeated.map(([key]) => key)),
+    lists: new Set(repeated.flatMap(([, all]) => all.map(({ list }) => list))),
+  };
 }
 
 function finish<Result>(steps: Generator<number, Result, void>): { result: Result; work: number } {
@@ -32,7 +39,7 @@ function finish<Result>(steps: Generator<number, Result, void>): { result: Resul
 describe('RepeatedHashes', () => {
   it('the incremental search for duplicate hashes agrees with a brute-force count, even if the input changes while a search is paused', () => {
     const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
-    const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }));
+    const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }), fc.nat(2));
     const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
     fc.assert(
       fc.property(fc.array(round, { minLength: 5 }), (rounds) => {
@@ -43,8 +50,8 @@ describe('RepeatedHashes', () => {
           const paused = hashes.find(before);
           let step: ReturnType<typeof paused.next> | undefined;
           for (let n = 0; n < steps && !step?.done; n++) step = paused.next();
-          for (const [index, kept, more] of replacements) {
-            lists[index] = listOf([...ownValues(index).slice(0, kept), ...more]);
+          for (const [index, kept, more, owner] of replacements) {
+            lists[index] = listOf([...ownValues(index).slice(0, kept), ...more], owner);
           }
           assert.deepEqual(finish(hashes.find([...lists])).result, countAll(lists));
           if (steps % 2 === 1) assert.deepEqual(step?.done ? step.value : finish(paused).result, countAll(before));
@@ -65,8 +72,14 @@ describe('RepeatedHashes', () => {
     assert.deepEqual(passes, [0, 1]);
   });
 
+  it('the search for duplicate hashes finds the shared ones among more than a million that each owner has twice', () => {
+    const words = Int32Array.from({ length: 600_000 * ENTRY_WORDS }, (_, at) => Math.imul(at ^ (at >>> 7), 0x9e3779b1));
+    const copies = words.slice(0, 10 * ENTRY_WORDS).map((word, at) => (at % ENTRY_WORDS === 2 ? word + 1 : word));
+    assert.equal(finish(new RepeatedHashes().find([words, words.slice(), copies])).result.keys.size, 10);
+  });
+
   it('the search for duplicate hashes reports extra units of work when every hash occurs twice', () => {
-    const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1)));
+    const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index >> 1), index));
     const { work } = finish(new RepeatedHashes().find(lists));
     assert.ok(work >= 8 * 400, `${work} hashes`);
   });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { type CheckFinding, MAX_SUBJECTS } from '../../../../src/features/checks/finding.ts';
+import { ENTRY_WORDS } from '../../../../src/base/collections/repeated-hashes.ts';
 import { dnsNameOf, NameHashes } from '../../../../src/features/checks/name-hashes.ts';
 import { type SurveyPart, Surveys } from '../../../../src/features/checks/survey.ts';
 import type { Allocation } from '../../../../src/core/pool/allocation/allocation.ts';
@@ -158,7 +159,7 @@ describe('surveys.partsOf', () => {
               part.count,
               part.withoutOwner,
               part.withoutLease,
-              part.hashes.length / 2,
+              part.hashes.length / ENTRY_WORDS,
             ]);
             assert.deepEqual([actual, parts.at(-1)?.last], [expected, network.assignable.space.last]);
             assert.ok(parts.length <= all.length / 32 + 1, `${parts.length} parts for ${all.length} allocations`);

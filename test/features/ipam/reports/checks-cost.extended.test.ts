@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RepeatedHashes } from '../../../../src/base/collections/repeated-hashes.ts';
+import { finish } from '../../../../src/base/collections/steps.ts';
+import { NameHashes } from '../../../../src/features/checks/name-hashes.ts';
+import { Surveys } from '../../../../src/features/checks/survey.ts';
 import type { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { createTestApp, NOW } from '../../../support/app.ts';
 import { ELSEWHERE, SCOPE } from '../../../support/service.ts';
@@ -21,6 +24,20 @@ function addNetworks(pool: AddressSpace, networks: number, allocations: number):
 }
 
 describe('what a check costs', () => {
+  it("a VM's own two addresses are no repeated name, so they take no room from a name that two VMs share", async () => {
+    const { pool } = await createTestApp({ cidr: '192.168.0.0/24' });
+    addNetworks(pool, 1, 100);
+    for (let n = 1; n <= 100; n++) {
+      const names = { vm_id: `${n === 70 ? 'VM' : 'vm'}-0-${n}`, hostname: `vm-0-${n}` };
+      pool.apply({ type: 'ip_allocated', ...ELSEWHERE, network: 'default', ip: `192.168.0.${n + 1}`, ...names });
+    }
+
+    const hashes = new NameHashes(1);
+    const parts = [...pool.networks].flatMap((network) => finish(new Surveys(hashes).partsOf(network)));
+    const found = [...hashes.repeated(parts, '', 0)].flatMap((step) => (typeof step === 'number' ? [] : step[1].vm_id));
+    assert.deepEqual(found, ['VM-0-70', 'vm-0-70']);
+  });
+
   it('the health check keeps no cache for finding duplicate names if all networks are small', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 300, 1);

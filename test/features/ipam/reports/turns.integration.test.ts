@@ -81,7 +81,7 @@ describe('the containers of an export or a snapshot', () => {
 describe('the search for repeated hashes', () => {
   it("the health check's search for duplicate names does only a little work before it first pauses for other requests", () => {
     let reads = 0;
-    const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n));
+    const lists = Array.from({ length: MANY }, (_, n) => Int32Array.of(n, n, n));
     const counted = new Proxy(lists, { get: (target, name) => (reads++, Reflect.get(target, name)) });
     new RepeatedHashes().find(counted).next();
     assert.ok(reads < 100, `${reads} reads`);
