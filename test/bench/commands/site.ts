@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
+import { untilIdle } from './idle.ts';
 import type { Servers } from '../servers.ts';
 import { Wire } from '../wire.ts';
 
@@ -58,6 +59,7 @@ export async function siteFolderOf(
   } finally {
     wire.close();
   }
+  await untilIdle(server.pid);
   await server.end();
 
   mkdirSync(parent, { recursive: true });

@@ -11,6 +11,7 @@ import { type BenchServer, Servers } from '../servers.ts';
 import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
+import { untilIdle } from './idle.ts';
 import { changeSite, siteFolderOf, type SiteVm, siteVmOf } from './site.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -108,6 +109,7 @@ interface Place {
 
 async function measureSite(place: Place, { rounds, only }: Options, progress: Progress): Promise<Site> {
   const { server, vms, folder } = place;
+  await untilIdle(server.pid);
   const resident = residentMiB(server.pid);
   const costs: Record<string, Cost> = {};
   let asked = 0;
