@@ -101,6 +101,17 @@ export class SlabAllocator {
     }
   }
 
+  /**
+   * Returns the used slots of one block, and the `from` of the next block, which is Infinity if there is none.
+   *
+   * @param from 0 for the first block
+   */
+  blockAt(from: number): { readonly slots: readonly number[]; readonly end: number } {
+    const number = from / BLOCK_UNITS;
+    const slots = this.#blocks[number]?.usedPlaces().map((place) => from + place) ?? [];
+    return { slots, end: number + 1 < this.#blocks.length ? from + BLOCK_UNITS : Infinity };
+  }
+
   /** Sets flag bits on the slot's block. The bits stay set until the block is deleted, and the caller defines their meaning. */
   mark(slot: number, bits: number): void {
     this.#block(slot).marks |= bits;
@@ -228,6 +239,11 @@ class Block {
     const places = new Set<number>();
     for (let place = this.#firstFree; place >= 0; place = (this.doubles[place] as number) | 0) places.add(place);
     return places;
+  }
+
+  usedPlaces(): number[] {
+    const free = this.freePlaces();
+    return Array.from({ length: this.#touched }, (_, index) => index * this.units).filter((place) => !free.has(place));
   }
 
   release(place: number): void {

@@ -168,24 +168,44 @@ export class AddressSpace {
   ofHost(host: string): LocatedAllocation[] {
     if (!this.hasHost(host)) return [];
 
-    const found: LocatedAllocation[] = [];
-    for (const [record, id] of this.#hostIndex().recordsOf(host)) {
-      const network = this.#networks.get(id);
-      const allocation = network?.byRecord(record);
-      if (network && allocation) found.push({ network, allocation });
-    }
-    return found.sort(
-      (a, b) => a.network.sequence - b.network.sequence || Number(a.allocation.offset - b.allocation.offset),
-    );
+    const placed = finish(this.onHost(host, Infinity)) ?? [];
+    return placed
+      .filter(({ allocation }) => allocation.attributes.host === host)
+      .sort((a, b) => a.network.sequence - b.network.sequence || Number(a.allocation.offset - b.allocation.offset));
   }
 
-  /** Builds the index on first use, so that a site that never asks for a host's allocations does not pay for it. */
-  #hostIndex(): HostIndex {
-    if (this.#records.hosts) return this.#records.hosts;
+  /**
+   * Returns the allocations that are on a host or migrate to it, in no particular order, or undefined if there are more than `limit`. The
+   * first call builds the index, so that a site that never asks does not pay for it.
+   */
+  *onHost(host: string, limit: number): Steps<LocatedAllocation[] | undefined> {
+    const hosts = (this.#records.hosts ??= new HostIndex());
+    if (!hosts.isComplete) for (const network of [...this.networks]) yield* network.indexHostsIn(hosts);
+    hosts.isComplete = true;
 
-    const hosts = (this.#records.hosts = new HostIndex());
-    for (const network of this.networks) network.indexHostsIn(hosts);
-    return hosts;
+    const records = hosts.recordsOf(host);
+    if (records.size > limit) return undefined;
+    return [...records].flatMap(([record, id]) => locate(this.#networks.get(id), record));
+  }
+
+  /**
+   * As {@link onHost}, for the allocations that have one of these names, and rarely others; see {@link ./allocation/stored-names.ts}. A
+   * record's network is found through its VM, so the result is also undefined if an address without a VM has such a name.
+   */
+  *named(names: readonly string[], limit: number): Steps<LocatedAllocation[] | undefined> {
+    const index = this.#records.names;
+    yield* index.fill();
+
+    const records = names.flatMap((name) => index.recordsOf(name));
+    if (records.length > limit) return undefined;
+
+    const found: LocatedAllocation[] = [];
+    for (const record of new Set(records)) {
+      const vmId = this.#records.vmId(record);
+      if (vmId === '') return undefined;
+      for (const network of this.candidatesFor({ vmId })) found.push(...locate(network, record));
+    }
+    return found;
   }
 
   /** Returns the total of the addresses and prefixes that are allocated in the networks of a VRF. */
@@ -477,7 +497,7 @@ export class AddressSpace {
     network.enter();
     this.#networks.add(network);
     this.tree.added(network);
-    if (this.#records.hosts) network.indexHostsIn(this.#records.hosts);
+    if (this.#records.hosts) finish(network.indexHostsIn(this.#records.hosts));
     if (this.#records.vms) {
       network.indexIn(this.#records.vms);
     }
@@ -487,4 +507,10 @@ export class AddressSpace {
       for (const each of this.networks) each.indexIn(vms);
     }
   }
+}
+
+/** Returns the allocation in a record, or nothing if the record belongs to another network. */
+function locate(network: Network | undefined, record: number): LocatedAllocation[] {
+  const allocation = network?.byRecord(record);
+  return network && allocation ? [{ network, allocation }] : [];
 }

@@ -367,8 +367,8 @@ export class Network {
   }
 
   /** See {@link AllocationTable.indexHostsIn}. */
-  indexHostsIn(hosts: HostIndex): void {
-    this.#allocations.indexHostsIn(hosts);
+  indexHostsIn(hosts: HostIndex): Steps {
+    return this.#allocations.indexHostsIn(hosts);
   }
 
   /** Starts counting this network's allocations in the totals of the address space; see {@link AllocationTable.countIn}. */

@@ -17,6 +17,9 @@ import {
   WIDE,
 } from './record-format.ts';
 import type { HostIndex } from './host-index.ts';
+import { NameIndex } from './name-index.ts';
+import { storedNamesOf } from '../allocation/stored-names.ts';
+import type { AllocationMetadata } from '../network/metadata.ts';
 import { AllocationTally } from './tally.ts';
 import type { VmIndex } from './vm-index.ts';
 
@@ -65,10 +68,18 @@ export class AllocationRecords implements Bounds<number> {
   readonly #reader = new ByteReader();
   /** Indexes the allocations that have a stored ID. */
   readonly #byId: HashIndex;
+  #names: NameIndex | undefined;
+  readonly #seed: number;
 
   /** @param seed the seed for hashing IDs; it should be random if clients choose them */
   constructor(seed = 0) {
+    this.#seed = seed;
     this.#byId = new HashIndex((record, id) => this.#fact(record, 'id') === id, seed);
+  }
+
+  /** The index by name. It is created on first use, so that a site that never asks for a name does not pay for it. */
+  get names(): NameIndex {
+    return (this.#names ??= new NameIndex(this.#slabs, (record) => this.#namesOf(record), this.#seed));
   }
 
   /** Size in bytes, including free slots. */
@@ -122,12 +133,14 @@ export class AllocationRecords implements Bounds<number> {
     this.#slabs.setDouble(record, allocated_at);
     this.#slabs.mark(record, writer.wideTexts === wideTexts ? this.#written : this.#written | WIDE);
     if (storedId !== undefined) this.#byId.add(storedId, record);
+    this.#names?.add(record);
     return record;
   }
 
   /** Frees a record; its number may be reused. */
   delete(record: number): void {
     if (this.#open(record).byte() & HAS_ID) this.#byId.delete(this.#fact(record, 'id') ?? '', record);
+    this.#names?.delete(record);
     this.#slabs.free(record);
   }
 
@@ -208,8 +221,9 @@ export class AllocationRecords implements Bounds<number> {
     return this.#fact(record, 'linked_uuid');
   }
 
-  host(record: number): string | undefined {
-    return this.#fact(record, 'host');
+  /** The host of a record, and the target of its migration. */
+  hostsOf(record: number): string[] {
+    return [this.#fact(record, 'host'), this.#fact(record, 'migrating_to')].filter((name) => name !== undefined);
   }
 
   mac(record: number): string | undefined {
@@ -226,6 +240,13 @@ export class AllocationRecords implements Bounds<number> {
 
   isPrefix(record: number): boolean {
     return this.#fact(record, 'prefix_length') !== undefined;
+  }
+
+  #namesOf(record: number): string[] {
+    const json = this.#fact(record, 'meta');
+    const meta =
+      json !== undefined && /"(?:aliases|ptr)"/.test(json) ? (JSON.parse(json) as AllocationMetadata) : undefined;
+    return storedNamesOf({ hostname: this.#fact(record, 'hostname'), meta });
   }
 
   #write(fact: RecordFact, text: string): void {

@@ -3,7 +3,7 @@
  * record number. Each network has an `AllocationTable`, which adds, removes, and indexes its records.
  *
  * scan.ts and record-cursor.ts filter records without decoding them, and snapshot-view.ts reads a table as it was at one moment. The
- * other files are indexes and totals: leases, MACs, VMs, hosts, reservations, and the amounts that quotas count.
+ * other files are indexes and totals: leases, MACs, VMs, hosts, names, reservations, and the amounts that quotas count.
  */
 
 import { type Allocation, ownerKey } from '../allocation/allocation.ts';
@@ -20,6 +20,7 @@ import { MacIndex } from './mac-index.ts';
 import { scan, type Scan } from './scan.ts';
 import type { AllocationRecords } from './allocation-records.ts';
 import type { Span } from '../../../base/collections/span.ts';
+import type { Steps } from '../../../base/collections/steps.ts';
 import { HashIndex } from '../../../base/collections/hash-index.ts';
 import type { HostIndex } from './host-index.ts';
 import type { VmIndex } from './vm-index.ts';
@@ -27,6 +28,8 @@ import type { VmIndex } from './vm-index.ts';
 type Leases = Omit<LeaseExpiry, 'change'>;
 
 const NONE: readonly never[] = [];
+/** The cost of adding a record to the index by host; see {@link Steps}. */
+const INDEX = 2;
 const NO_LEASES: Leases = new LeaseExpiry(
   () => undefined,
   () => undefined,
@@ -75,8 +78,8 @@ export class AllocationTable {
   #vms: VmIndex | undefined;
   /** The global index in which this table maintains the allocations that have a host. */
   #hosts: HostIndex | undefined;
-  /** Whether the table has ever had an allocation with a host. */
-  #mayHaveHosts = false;
+  /** Whether the table may have allocations with a host that are not in that index. */
+  #hasUnindexedHosts = false;
 
   /**
    * @param records the allocations of all networks
@@ -210,15 +213,19 @@ export class AllocationTable {
     }
   }
 
-  /** As {@link indexIn}, for the index by host. */
-  indexHostsIn(hosts: HostIndex): void {
-    if (this.#hosts === hosts) return;
+  /** As {@link indexIn}, for the index by host. The table may change between two steps. */
+  *indexHostsIn(hosts: HostIndex): Steps {
+    const records = this.#records;
     this.#hosts = hosts;
-    if (!this.#mayHaveHosts) return;
 
-    for (const record of this.#byAddress?.from(this.#space.first) ?? NONE) {
-      const host = this.#records.host(record);
-      if (host !== undefined) hosts.add(host, record, this.#network);
+    for (let from = this.#space.first; this.#hasUnindexedHosts;) {
+      const batch = this.batch(from);
+      for (const record of batch) for (const host of records.hostsOf(record)) hosts.add(host, record, this.#network);
+
+      const end = batch.at(-1);
+      if (end === undefined) this.#hasUnindexedHosts = false;
+      else from = records.last(end) + 1n;
+      yield INDEX * batch.length;
     }
   }
 
@@ -306,10 +313,8 @@ export class AllocationTable {
     if (allocation.nic !== '') (this.#byVm ??= this.#makeByVm()).add(allocation.vm_id, after);
     this.#vms?.add(allocation.vm_id, attributes.mac, this.#network);
     if (attributes.linked_uuid !== undefined) this.#indexLink(attributes.linked_uuid, after);
-    if (attributes.host !== undefined) {
-      this.#mayHaveHosts = true;
-      this.#hosts?.add(attributes.host, after, this.#network);
-    }
+    if (attributes.host !== undefined) this.#indexHost(attributes.host, after);
+    if (attributes.migrating_to !== undefined) this.#indexHost(attributes.migrating_to, after);
 
     this.hasOddSpelling ||= isInBothCases(allocation.vm_id);
     this.#count(allocation, size);
@@ -370,6 +375,11 @@ export class AllocationTable {
     records.hasLinks = true;
   }
 
+  #indexHost(host: string, record: number): void {
+    if (this.#hosts) this.#hosts.add(host, record, this.#network);
+    else this.#hasUnindexedHosts = true;
+  }
+
   #makeLeases(): LeaseExpiry {
     return new LeaseExpiry(
       (offset) => this.#expiryAt(offset),
@@ -397,7 +407,7 @@ export class AllocationTable {
 
   /** Frees a record and removes it from all indexes except the index by address. */
   #unlink(record: number, allocation: Allocation): void {
-    const { mac, linked_uuid, host } = allocation.attributes;
+    const { mac, linked_uuid, host, migrating_to } = allocation.attributes;
     const key = ownerKey(allocation);
     if (key !== undefined) this.#byOwner?.delete(key, record);
     if (mac !== undefined) this.#macs?.delete(mac, record);
@@ -408,6 +418,7 @@ export class AllocationTable {
       this.#vms?.delete(linked_uuid, undefined, this.#network);
     }
     if (host !== undefined) this.#hosts?.delete(host, record);
+    if (migrating_to !== undefined) this.#hosts?.delete(migrating_to, record);
     this.#count(allocation, -allocation.size);
     this.#records.delete(record);
   }

@@ -4,6 +4,8 @@ import { finish } from '../../../../src/base/collections/steps.ts';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import type { LocatedAllocation } from '../../../../src/core/pool/allocation/located-allocation.ts';
+import { storedNamesOf } from '../../../../src/core/pool/allocation/stored-names.ts';
+import { isOnHost } from '../../../../src/core/pool/decide/host.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { violation } from '../../../../src/core/pool/rules/invariants.ts';
 import { snapshotOf } from '../../../../src/core/pool/snapshot/snapshot.ts';
@@ -12,9 +14,10 @@ import { sized } from '../../../support/size.ts';
 import { decideAny } from '../any-change.ts';
 
 const HOSTS = ['hv1', 'hv2', 'hv3'];
+const NAMES = ['web', 'Web.', 'db', 'db.vm.test'];
 const STEPS = 150;
 
-it(`the index by host matches a full scan after any sequence of changes, whenever it is built, seed ${SEED}`, () => {
+it(`the indexes by host and by name match a full scan after any sequence of changes, whenever they are built, seed ${SEED}`, () => {
   let compared = 0;
   for (let round = 0; round < sized(30, 300); round++) {
     const random = new Random(SEED + round);
@@ -22,6 +25,8 @@ it(`the index by host matches a full scan after any sequence of changes, wheneve
     // In every other round, the first lookup comes between the preparation of a split, merge, or move and its event.
     const firstLookup = round % 2 === 0 ? random.below(STEPS) : STEPS;
     let isIndexed = false;
+    // In every third round, a lookup begins earlier, and takes one step for each event.
+    const slow = round % 3 === 0 ? [pool.onHost('hv1', Infinity), pool.named(['web'], Infinity)] : [];
 
     for (let step = 0; step < STEPS; step++) {
       for (const event of changeOf(pool, random, step)) {
@@ -30,6 +35,7 @@ it(`the index by host matches a full scan after any sequence of changes, wheneve
         const leftovers = isPrepared ? finish(pool.prepare(event)) : undefined;
         isIndexed ||= isPrepared || step >= firstLookup;
 
+        if (step > firstLookup - 10) for (const lookup of slow) lookup.next();
         if (isIndexed) compared += check(pool);
         pool.apply(event);
         if (isIndexed) check(pool);
@@ -44,12 +50,15 @@ it(`the index by host matches a full scan after any sequence of changes, wheneve
   assert.ok(compared > 1000, `only ${compared} allocations were compared`);
 });
 
-/** Returns a random change in which most allocations get a host. */
+/** Returns a random change in which most allocations get a host and names. */
 function changeOf(pool: AddressSpace, random: Random, step: number): PoolEvent[] {
   try {
     return decideAny(pool, random, { at: 1000 * (step + 2), actor: 'ci', request_id: `q${step}` }).map((event) => {
       const setsHost = event.type === 'ip_allocated' || event.type === 'ip_updated' || event.type === 'ip_adopted';
-      return setsHost && random.below(4) > 0 ? { ...event, host: random.pick(HOSTS) } : event;
+      if (!setsHost || random.below(4) === 0) return event;
+      const further = { migrating_to: random.pick(HOSTS), meta: { aliases: ['web'], ptr: random.pick(NAMES) } };
+      const names = event.vm_id !== '' && { hostname: random.pick(NAMES), ...(random.below(4) === 0 && further) };
+      return { ...event, host: random.pick(HOSTS), ...names };
     });
   } catch (error) {
     if (error instanceof PoolError) return [];
@@ -68,6 +77,14 @@ function check(pool: AddressSpace): number {
   for (const host of HOSTS) {
     assert.deepEqual(pool.ofHost(host).map(textOf), scan(host).map(textOf));
     assert.equal(pool.hasHost(host), used.includes(host));
+    const placed = all.filter(({ allocation }) => isOnHost(allocation.attributes, host));
+    assert.deepEqual(finish(pool.onHost(host, Infinity))?.map(textOf).sort(), placed.map(textOf).sort());
+  }
+  for (const name of ['web', 'db.vm.test']) {
+    const named = all.filter(({ allocation }) => storedNamesOf(allocation.attributes).includes(name));
+    const found = finish(pool.named([name], Infinity));
+    if (named.some(({ allocation }) => allocation.vm_id === '')) assert.equal(found, undefined);
+    else if (found) assert.deepEqual(found.map(textOf).sort(), named.map(textOf).sort());
   }
   assert.deepEqual([...pool.hosts()].sort(), used);
   return used.flatMap(scan).length;

@@ -1,0 +1,13 @@
+import type { AllocationMetadata } from '../network/metadata.ts';
+import { canonicalHost } from '../owner/normalize.ts';
+
+interface Named {
+  readonly hostname?: string | undefined;
+  readonly meta?: AllocationMetadata | undefined;
+}
+
+/** Returns the host name, the PTR name, and the aliases of an allocation, each as {@link canonicalHost} spells it. */
+export function storedNamesOf({ hostname, meta }: Named): string[] {
+  const names = meta ? [hostname, meta.ptr, ...(meta.aliases ?? [])] : [hostname];
+  return names.filter((name) => name !== undefined).map(canonicalHost);
+}
