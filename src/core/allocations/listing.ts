@@ -1,12 +1,17 @@
 import { bisect } from '../../base/collections/bisect.ts';
+import { groupBy } from '../../base/collections/group-by.ts';
+import type { Steps } from '../../base/collections/steps.ts';
 import type { Span } from '../../base/collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../../base/net/address.ts';
 import type { Cidr } from '../../base/net/cidr.ts';
 import type { AddressFilter } from '../../base/net/placement.ts';
 import type { SearchTerms } from '../../base/net/search-text.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
+import { storedNamesOf } from '../pool/allocation/stored-names.ts';
+import type { AddressSpace } from '../pool/address-space.ts';
+import { byPosition } from '../pool/tree/network-order.ts';
 import type { Owner } from '../pool/events/events.ts';
-import { isSameHost, isSameVm, spellingsOf } from '../pool/owner/normalize.ts';
+import { canonicalHost, isSameHost, isSameVm, spellingsOf } from '../pool/owner/normalize.ts';
 import { hasMetadata } from '../pool/network/metadata.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { Scan } from '../pool/table/scan.ts';
@@ -42,9 +47,20 @@ export interface ListFilter extends AddressFilter, ContentFilter {
   /** Only allocations that overlap this CIDR. */
   readonly cidr?: Cidr | undefined;
   readonly mac?: string | undefined;
+  /** Only allocations that have one of these names; see {@link storedNamesOf}. */
+  readonly names?: readonly string[] | undefined;
   /** Only allocations in networks that match this filter. */
   readonly networks?: NetworkFilter | undefined;
   readonly search?: SearchTerms | undefined;
+}
+
+/** The sorted offsets at which an index has found allocations. A list scans the networks that a split, merge, or move has added since. */
+type Candidates = ReadonlyMap<Network, readonly bigint[]>;
+
+interface Bounds {
+  readonly after: ListPosition | undefined;
+  readonly only: Address | undefined;
+  readonly candidates: Candidates | undefined;
 }
 
 /** The cost of reading and sending an allocation, in steps of the time slicer. */
@@ -52,10 +68,10 @@ const READ = 32;
 /** The cost of visiting a network, in the same steps. */
 const VISIT = 16;
 /**
- * The maximum number of expiring leases that a list takes from the lease index and sorts, which takes a few milliseconds. If more leases
- * match, scanning the network fills a page sooner.
+ * The maximum number of allocations that a list takes from the index of leases, names, or hosts, and sorts, which takes a few milliseconds.
+ * If more match, scanning fills a page sooner.
  */
-const MAX_LEASES = 4000;
+const MAX_INDEXED = 4000;
 
 /** The use cases that read allocations. */
 export class AllocationListing {
@@ -113,11 +129,37 @@ export class AllocationListing {
         : await this.#transactions.resolveNetwork(scope, filter.network, filter.vrf);
     const after = filter.after === undefined ? undefined : positionIn(named, filter.after);
     const only = filter.ip === undefined ? undefined : addressIn(named, filter.ip);
-    const networks = named ? [named] : this.#networksOf(scope, filter, after);
-    yield* this.#slices(scope, networks, { after, only }, filter);
+    const candidates = await this.#candidatesOf(scope, filter, named);
+    const networks = named ? [named] : this.#networksOf(scope, filter, after, candidates);
+    yield* this.#slices(scope, networks, { after, only, candidates }, filter);
   }
 
-  #networksOf(scope: Scope, { ip, vrf, mac, vmId = '' }: ListFilter, after: ListPosition | undefined): Network[] {
+  async #candidatesOf(scope: Scope, filter: ListFilter, named: Network | undefined): Promise<Candidates | undefined> {
+    const lookup = lookupOf(this.#transactions.local(), scope, filter);
+    const found = lookup && (await new TimeSlicer(scope.isAbandoned).run(lookup));
+    if (!found) return undefined;
+
+    const candidates = new Map<Network, bigint[]>(named ? [[named, []]] : []);
+    for (const [network, own] of groupBy(found, (each) => each.network)) {
+      candidates.set(
+        network,
+        sorted(own.map(({ allocation }) => allocation)).map(({ offset }) => offset),
+      );
+    }
+    return candidates;
+  }
+
+  #networksOf(
+    scope: Scope,
+    { ip, vrf, mac, vmId = '' }: ListFilter,
+    after: ListPosition | undefined,
+    candidates: Candidates | undefined,
+  ): Network[] {
+    if (candidates) {
+      const isListed = (network: Network) =>
+        (vrf ?? network.vrf) === network.vrf && this.#visibility.canSee(scope, network);
+      return [...candidates.keys()].filter(isListed).sort(byPosition);
+    }
     if (ip !== undefined) {
       const network = this.#visibility.networkAt(scope, ip, vrf);
       return network ? [network] : [];
@@ -131,7 +173,7 @@ export class AllocationListing {
   async *#slices(
     scope: Scope,
     networks: readonly Network[],
-    { after, only }: { readonly after: ListPosition | undefined; readonly only: Address | undefined },
+    { after, only, candidates }: Bounds,
     filter: ListFilter,
   ): AsyncGenerator<LocatedAllocation[]> {
     this.#transactions.local();
@@ -159,7 +201,9 @@ export class AllocationListing {
       const span = isSearched && listSpanOf(network, from, only, filter);
 
       if (span) {
-        for (const step of indexed(network, span, filter, now) ?? scan(network, span)) {
+        const known = candidates?.get(network);
+        const found = known ? beginningAt(network, known, span) : indexed(network, span, filter, now);
+        for (const step of found ?? scan(network, span)) {
           if (typeof step !== 'number') {
             const isInSpan =
               step.offset <= span.last && step.last >= span.first && !isAlreadyListed(network, step, from);
@@ -206,13 +250,14 @@ export class AllocationListing {
   }
 
   #matches(scope: Scope, network: Network, allocation: Allocation, filter: ListFilter): boolean {
-    const { vmId, vmIdPrefix = '', hostname, tag, text, search, expiresWithin, isMissing } = filter;
+    const { vmId, vmIdPrefix = '', hostname, names, tag, text, search, expiresWithin, isMissing } = filter;
     const { vm_id, attributes } = allocation;
     const { expires_at = Infinity, missing_since } = attributes;
     if (!this.#visibility.canSeeAllocation(scope, attributes)) return false;
     if (vmId !== undefined && !isSameVm(vm_id, vmId) && !isOfGuest(allocation, vmId)) return false;
     if (!vm_id.startsWith(vmIdPrefix)) return false;
     if (hostname !== undefined && !isSameHost(attributes.hostname, hostname)) return false;
+    if (names && !storedNamesOf(attributes).some((name) => names.includes(name))) return false;
     if (tag !== undefined && !attributes.tags?.includes(tag)) return false;
     if (!hasMetadata(attributes.meta, filter) || !matchesHostAndLifetime(attributes, filter)) return false;
     if (isMissing === true && missing_since === undefined) return false;
@@ -226,6 +271,18 @@ export class AllocationListing {
   #isOver({ attributes: { expires_at } }: Allocation): boolean {
     return expires_at !== undefined && expires_at <= this.#transactions.now();
   }
+}
+
+/** Chooses the index by name or by host. Returns undefined if neither applies, or if an address, a MAC, or an ID narrows the list more. */
+function lookupOf(
+  pool: AddressSpace,
+  scope: Scope,
+  { ip, mac, vmId = '', hostname, names, host = scope.host }: ListFilter,
+): Steps<LocatedAllocation[] | undefined> | undefined {
+  if ((ip ?? mac) !== undefined || vmId !== '') return undefined;
+  if (hostname !== undefined) return pool.named([canonicalHost(hostname)], MAX_INDEXED);
+  if (names) return pool.named(names, MAX_INDEXED);
+  return host === undefined ? undefined : pool.onHost(host, MAX_INDEXED);
 }
 
 /** Returns a function that scans a span for the allocations that may match a filter, in order. */
@@ -257,7 +314,7 @@ function indexed(network: Network, span: Span, filter: ListFilter, now: number):
     return sorted([...spellingsOf(vmId).flatMap((each) => network.ofVm(each)), ...network.linkedTo(vmId)]);
   }
   if (expiresWithin === undefined) return undefined;
-  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MAX_LEASES);
+  const offsets = network.leases.offsetsUntil(now + expiresWithin * 1000, MAX_INDEXED);
   return offsets && beginningAt(network, offsets, span);
 }
 

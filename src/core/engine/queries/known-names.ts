@@ -1,7 +1,8 @@
 // Matches an allocation against names that ippool does not store literally: its full DNS names, and its VM's name in a hypervisor.
 import { DnsDomains, dnsName, isLabel, nearestHostName } from '../../../base/net/host-name.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
-import { isSameHost } from '../../pool/owner/normalize.ts';
+import type { Network } from '../../pool/network/network.ts';
+import { canonicalHost, isSameHost } from '../../pool/owner/normalize.ts';
 
 /** Whether a text is a DNS name of an address, or the name of its VM in a hypervisor, such as `my_vm` for the host name `my-vm`. */
 export function isKnownAs({ network, allocation }: LocatedAllocation, text: string): boolean {
@@ -12,6 +13,20 @@ export function isKnownAs({ network, allocation }: LocatedAllocation, text: stri
   const names = [hostname, ptr, served.name, ...aliases, ...served.aliases];
   const readings = [text, dnsName(text) ?? nearestHostName(text), domains.qualify(text, space)];
   return readings.some((reading) => reading !== undefined && names.some((name) => isSameHost(name, reading)));
+}
+
+/** Returns the names to look up. Every allocation of these networks for which {@link isKnownAs} accepts the text stores one of them. */
+export function storedNamesFor(text: string, networks: readonly Network[]): string[] {
+  const readings = [text, nearestHostName(text) ?? text].map(canonicalHost);
+  const shortened = readings.flatMap((name) =>
+    name.split('.').map((_, index, labels) => labels.slice(0, index + 1).join('.')),
+  );
+
+  const domains = new Set(networks.map(({ settings }) => settings.meta?.domain));
+  const qualified = [...domains].flatMap((domain) =>
+    domain === undefined ? [] : canonicalHost(`${canonicalHost(text)}.${domain}`),
+  );
+  return [...new Set([...shortened, ...qualified])];
 }
 
 /** Returns a lowercase substring to search for. Every allocation for which {@link isKnownAs} accepts the text contains this substring. */

@@ -2,7 +2,7 @@ import { parseAddress } from '../../../base/net/address.ts';
 import { parseRange } from '../../../base/net/range.ts';
 import { readMac, type SearchTerms } from '../../../base/net/search-text.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
-import { isSameHost } from '../../../core/pool/owner/normalize.ts';
+import { canonicalHost, isSameHost } from '../../../core/pool/owner/normalize.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { formatListPosition } from '../../../core/allocations/list-position.ts';
@@ -12,7 +12,7 @@ import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { findsAllocation } from '../../../core/engine/queries/allocation-search.ts';
-import { isKnownAs, mayBeOtherName, stemOf } from '../../../core/engine/queries/known-names.ts';
+import { isKnownAs, mayBeOtherName, stemOf, storedNamesFor } from '../../../core/engine/queries/known-names.ts';
 import { mentions } from '../../../core/engine/queries/mentions.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import {
@@ -144,6 +144,12 @@ export class VmDirectory {
     }
   }
 
+  /** Lists the addresses that store a full DNS name, or its first label, as one of their names. @param name in lower case */
+  addressesNamed(scope: Scope, name: string, vrf: string): AsyncGenerator<LocatedAllocation[]> {
+    const [label = ''] = name.split('.', 1);
+    return this.#listing.list(scope, { vrf, names: [canonicalHost(name), label], text: label });
+  }
+
   /** Returns the VMID of the Proxmox guest that has an allocation. */
   vmidOf({ allocation }: LocatedAllocation): string | undefined {
     const { host } = allocation.attributes;
@@ -211,14 +217,15 @@ export class VmDirectory {
   }
 
   /** Yields each matching VM once, at its first matching address. */
-  async *#matching(scope: Scope, { host, name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
-    const { vrf, hostname, search } = filter;
+  async *#matching(scope: Scope, { name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
+    const { vrf, host, hostname, search } = filter;
     const named = await this.#namedNetwork(scope, filter);
     const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
     const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
     const otherName = text !== undefined && mayBeOtherName(text) ? text : undefined;
     const sought = name ?? otherName;
     const mentioned = sought === undefined ? text : stemOf(sought);
+    const names = name === undefined ? undefined : storedNamesFor(name, this.#visibility.ordered(scope, vrf));
 
     const matches = ({ network, allocation }: LocatedAllocation) =>
       isAt({ network, allocation }, named, host) &&
@@ -231,7 +238,7 @@ export class VmDirectory {
       (!containing || isPlacedIn(network, allocation, { containing }));
 
     const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one
-    for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, containing })) {
+    for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, names, containing })) {
       yield slice.filter(matches).flatMap((located) => {
         const vmId = located.allocation.vm_id;
         if (vmId === '' || large.has(vmId)) return [];

@@ -1,5 +1,4 @@
 // Finds the VMs that share a DNS name, as the rule `duplicate_name` of `ippool check` does.
-import { SetMap } from '../../../base/collections/set-map.ts';
 import { dnsNameOf, NameHashes } from '../../checks/name-hashes.ts';
 import { isMeantToBeShared } from '../../checks/intended-names.ts';
 import { type SurveyPart, Surveys } from '../../checks/survey.ts';
@@ -7,56 +6,45 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import { GLANCE, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
-import { RecentResults } from './recent.ts';
-import type { Sources } from './subject.ts';
+import type { ChainsOptions } from './options.ts';
 
-/** The maximum number of addresses that are remembered in all. */
+/** The maximum number of addresses that a search of all names collects. */
 const MAX_ADDRESSES = 100_000;
 /** The maximum for one name. */
 const MAX_FOR_NAME = 100;
 /** The cost of reading one allocation, in steps of the time slicer. */
 const READ = 8;
 
-type Places = SetMap<string, { readonly network: Network; readonly offset: bigint }>;
-
-/** An index of the repeated names in the networks that have DNS. After the first search, it rereads only what has changed. */
+/** Searches the networks that have DNS. After the first search of all names, it rereads only what has changed. */
 export class SharedNames {
-  readonly #sources: Sources;
-  readonly #recent: RecentResults<Places>;
+  readonly #sources: ChainsOptions;
   #parts: { readonly hashes: NameHashes; readonly surveys: Surveys } | undefined;
 
-  constructor(sources: Sources) {
+  constructor(sources: ChainsOptions) {
     this.#sources = sources;
-    this.#recent = new RecentResults(sources, (scope) => this.#search(scope));
   }
 
-  /** Returns the addresses that have the same DNS name as this one, including itself. Empty if the name is known to be unique. */
+  /** Returns the addresses that have the same DNS name as this one, including itself. Empty if DNS does not serve it. */
   async holdersOf(scope: Scope, located: LocatedAllocation): Promise<LocatedAllocation[]> {
+    const { network, allocation } = located;
+    const name = dnsNameOf(network, allocation);
+    if (name === undefined || !this.#hasDns(network)) return [];
+
     const key = keyOf(located);
-    if (key === undefined || !this.#hasDns(located.network)) return [];
-    return this.#current(scope, await this.#recent.of(scope), key);
+    const holders: LocatedAllocation[] = [];
+    for await (const slice of this.#sources.vmDirectory.addressesNamed(scope, name, network.vrf)) {
+      for (const each of slice)
+        if (this.#hasDns(each.network) && keyOf(each) === key && fits(each, holders)) holders.push(each);
+      if (holders.length >= MAX_FOR_NAME && hasSeveralVms(holders)) break;
+    }
+    return holders;
   }
 
   /** Returns the addresses of each name that several VMs share by accident. */
   async all(scope: Scope): Promise<LocatedAllocation[][]> {
-    const places = await this.#recent.of(scope);
-    const found: LocatedAllocation[][] = [];
-    const visit = (key: string) => {
-      const holders = this.#current(scope, places, key);
-      const hasSeveralVms = holders.some(({ allocation }) => allocation.vm_id !== holders[0]?.allocation.vm_id);
-      if (hasSeveralVms && !holders.every(isMeantToBeShared)) found.push(holders);
-    };
-    await new TimeSlicer(scope.isAbandoned).each(places.keys(), visit, 10 * READ);
-    return found;
-  }
-
-  /** The index may be some seconds old, so it only tells where to look. */
-  #current(scope: Scope, places: Places, key: string): LocatedAllocation[] {
-    return places.get(key).flatMap(({ network, offset }) => {
-      const allocation = network.byOffset(offset);
-      const isVisible = allocation && this.#sources.visibility.canSeeAllocation(scope, allocation.attributes);
-      return isVisible && keyOf({ network, allocation }) === key ? { network, allocation } : [];
-    });
+    const names = await this.#search(scope);
+    const isAccident = (holders: LocatedAllocation[]) => hasSeveralVms(holders) && !holders.every(isMeantToBeShared);
+    return new TimeSlicer(scope.isAbandoned).filter(names.values(), isAccident, 10 * READ);
   }
 
   #hasDns({ id, settings }: Network): boolean {
@@ -64,7 +52,8 @@ export class SharedNames {
     return settings.meta?.domain !== undefined || hosts.isServed(id) || localDhcp?.serves(id) === true;
   }
 
-  async #search(scope: Scope): Promise<Places> {
+  /** Returns the holders of the names that may be repeated, by {@link keyOf}. */
+  async #search(scope: Scope): Promise<Map<string, LocatedAllocation[]>> {
     const { visibility, random } = this.#sources;
     const { hashes, surveys } = (this.#parts ??= surveyorOf(Math.floor(random() * 2 ** 32)));
     const slicer = new TimeSlicer(scope.isAbandoned);
@@ -79,19 +68,33 @@ export class SharedNames {
       if (!surveys.has(network)) passing += parts.length;
     }
 
-    const places: Places = new SetMap();
+    const names = new Map<string, LocatedAllocation[]>();
     let room: number = MAX_ADDRESSES;
     for (const step of hashes.repeated(all, JSON.stringify([scope.tenant, [...(scope.networks ?? [])]]), passing)) {
       if (slicer.isDue(typeof step === 'number' ? step : READ)) await slicer.pause();
       if (typeof step === 'number') continue;
       const [network, allocation] = step;
-      const key = keyOf({ network, allocation });
-      if (key === undefined || places.count(key) === MAX_FOR_NAME) continue;
-      places.add(key, { network, offset: allocation.offset });
+      const located = { network, allocation };
+      const key = keyOf(located);
+      if (key === undefined || !visibility.canSeeAllocation(scope, allocation.attributes)) continue;
+
+      const holders = names.get(key) ?? [];
+      if (!fits(located, holders)) continue;
+      holders.push(located);
+      names.set(key, holders);
       if (--room === 0) break;
     }
-    return places;
+    return names;
   }
+}
+
+/** One VM may have more addresses than are listed for a name, so a second VM fits even if the list is full. */
+function fits(located: LocatedAllocation, holders: readonly LocatedAllocation[]): boolean {
+  return holders.length < MAX_FOR_NAME || (!hasSeveralVms(holders) && hasSeveralVms([located, ...holders]));
+}
+
+function hasSeveralVms(holders: readonly LocatedAllocation[]): boolean {
+  return holders.some(({ allocation }) => allocation.vm_id !== holders[0]?.allocation.vm_id);
 }
 
 function surveyorOf(seed: number) {

@@ -25,6 +25,23 @@ describe('the problems of VMs in the summary', () => {
     assert.deepEqual(await listed(site), []);
   });
 
+  it('why sees a shared name at once on a large site, even if one of the VMs has more addresses than are listed', async (t) => {
+    const site = await startSite(t);
+    const { admin } = site;
+    await admin.networks.add({ name: 'large', cidr: '10.8.0.0/16', domain: 'vm.test' });
+    const allocations = Array.from({ length: 5001 }, (_, n) => ({
+      network: 'large',
+      ...(n < 120 ? { vm_id: 'router', nic: `eth${n}`, hostname: 'gw' } : { vm_id: `v${n}`, hostname: `v${n}` }),
+    }));
+    await admin.import({ allocations });
+    const codesOf = async (vm: string) => (await admin.vms.why(vm)).links.flatMap(({ code }) => code ?? []);
+    assert.ok(!(await codesOf('router')).includes('duplicate_name'));
+
+    await admin.allocations.create({ network: 'large', vm_id: 'copy', hostname: 'GW.vm.test' });
+    for (const vm of ['router', 'copy']) assert.ok((await codesOf(vm)).includes('duplicate_name'), vm);
+    assert.deepEqual(await listed(site), ['warning duplicate_name router']);
+  });
+
   it("a name that the site's DNS server lacks is a warning for its VM, and a failing server is one warning for all", async (t) => {
     const zone = {
       zone: 'vm.test',
