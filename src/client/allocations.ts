@@ -126,8 +126,10 @@ export class AllocationsClient {
     return this.#transport.json('GET /api/v1/allocations/{id}', { params: { id } });
   }
 
-  update(id: string, change: AllocationChange): Promise<NetworkAllocation> {
-    return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, body: change });
+  /** A new MAC also goes to the other addresses of the VM's NIC. With `wholeNic`, all changes do. */
+  update(id: string, change: AllocationChange, options?: { readonly wholeNic?: boolean }): Promise<NetworkAllocation> {
+    const query = options?.wholeNic ? { whole_nic: true } : {};
+    return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, query, body: change });
   }
 
   async release(id: string, options?: ReleaseOptions): Promise<void> {

@@ -126,10 +126,10 @@ export const ALLOCATION_OPERATIONS = {
       errors: [400, 404, 503],
     },
     patch: {
-      summary: 'Change attributes; null clears an attribute',
+      summary: "Change attributes; null clears an attribute, and a new MAC goes to all addresses of the VM's NIC",
       permission: 'operate',
       rateClass: 'allocate',
-      parameters: [id, dryRun, ACTOR],
+      parameters: [id, query('whole_nic', "true changes all addresses of the VM's NIC alike", FLAG), dryRun, ACTOR],
       body: AllocationChange,
       responses: { 200: NetworkAllocation },
       errors: [400, 404, 413, 415, ...CHANGE],

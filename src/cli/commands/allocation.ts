@@ -101,15 +101,10 @@ export const allocationEdit: Command = {
 
     const service = await client();
     const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
-
-    // A change that one address refuses must not reach the others.
-    if (found.length > 1) for (const one of found) await service.allocations.previewUpdate(one.id, change);
+    const main = found.find(({ floating }) => !floating) ?? found[0];
+    const changed = await service.allocations.update(main.id, change, { wholeNic: found.length > 1 });
     const edited: NetworkAllocation[] = [];
-    for (const one of found) {
-      // The addresses of a NIC must share the MAC that is derived for the first.
-      const mac = change.mac === 'auto' ? edited[0]?.mac : undefined;
-      edited.push(await service.allocations.update(one.id, { ...change, ...defined({ mac }) }));
-    }
+    for (const one of found) edited.push(one === main ? changed : await service.allocations.get(one.id));
 
     const [only] = edited;
     if (!only || edited.length > 1) await out.list(edited, ALLOCATIONS);

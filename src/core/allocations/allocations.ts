@@ -42,6 +42,7 @@ import { allocationAfter, confirmingDecisionOf, decidePart, decideRequest, partO
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
+import { affectedWithNic, othersOfNic, withFollowingMac } from './nic-addresses.ts';
 import type { Core } from '../engine/core.ts';
 import { decideMacWish } from './wishes.ts';
 
@@ -58,6 +59,9 @@ export interface ReleaseConditions {
   /** The allocation must have this lifetime. */
   readonly lifetime?: Lifetime | undefined;
 }
+
+/** Decides a change of an allocation. `others` are the other addresses of its NIC. */
+type DecideChange = (found: LocatedAllocation, others: readonly LocatedAllocation[], origin: Origin) => PoolEvent[];
 
 /** The cost of deciding about one address, in the steps of a time slicer. */
 const PART = 80;
@@ -268,14 +272,33 @@ export class Allocations {
       const hosted = allocation.attributes.floating ? spec : withVmHost(this.#core, scope, network, spec, origin.at);
       return decideAdopt(network, allocation, hosted, origin);
     };
-    return this.#change(scope, id, decide, owner);
+    return this.#change(
+      scope,
+      id,
+      (found, others, origin) => withFollowingMac(decide(found, origin), others, origin),
+      owner,
+    );
   }
 
-  /** Changes attributes of an allocation. @throws PoolError `allocation_not_found`, `storage_full`, `store_unavailable` */
+  /**
+   * Changes attributes of an allocation. A new MAC also goes to the other addresses of its NIC.
+   *
+   * @throws PoolError `allocation_not_found`, `storage_full`, `store_unavailable`
+   */
   update(scope: Scope, id: string, spec: AttributesSpec): Promise<LocatedAllocation> {
-    return this.#change(scope, id, (found, origin) => {
+    return this.#change(scope, id, (found, others, origin) => {
       const change = withLeaseChange(found, this.#withMac(found, spec), origin.at);
-      return decideUpdate(found.network, found.allocation, change, origin);
+      return withFollowingMac(decideUpdate(found.network, found.allocation, change, origin), others, origin);
+    });
+  }
+
+  /** Changes an allocation and the other addresses of its NIC alike. @throws PoolError as {@link update} */
+  updateNic(scope: Scope, id: string, spec: AttributesSpec): Promise<LocatedAllocation> {
+    return this.#change(scope, id, (found, others, origin) => {
+      const shared = this.#withMac(found, spec);
+      return [found, ...others].flatMap((each) =>
+        decideUpdate(each.network, each.allocation, withLeaseChange(each, shared, origin.at), origin),
+      );
     });
   }
 
@@ -345,15 +368,18 @@ export class Allocations {
   #change(
     scope: Scope,
     id: string,
-    decide: (found: LocatedAllocation, origin: Origin) => PoolEvent[],
+    decide: DecideChange,
     nextOwner?: (found: LocatedAllocation) => Owner,
   ): Promise<LocatedAllocation> {
     const find = () => this.#byId(scope, id);
-    return this.#transactions.commit(scope, affectedBy(find, nextOwner), (origin) => {
+    const affected = () => affectedWithNic(affectedBy(find, nextOwner)(), othersOfNic(this.#core, scope, find()));
+
+    return this.#transactions.commit(scope, affected, (origin) => {
       const found = find();
-      const events = decide(found, origin);
-      const [event] = events;
+      const events = decide(found, othersOfNic(this.#core, scope, found), origin);
       const { network, allocation } = found;
+      const ip = network.ipAt(allocation.offset);
+      const event = events.find((each) => 'ip' in each && each.ip === ip);
       const result = { network, allocation: allocationAfter(allocation, event) };
       // A request that names the owner confirms the address, even if the owner stays the same.
       return { events, confirmed: nextOwner ? [result] : [], result };

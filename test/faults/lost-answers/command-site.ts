@@ -36,7 +36,7 @@ export interface CommandCase extends Pick<Change, 'isQuick' | 'actsAnew'> {
 }
 
 /** The commands use the token `root`, which one of them rotates. The state is read with another. */
-const ROOT = 'r'.repeat(32);
+export const ROOT = 'r'.repeat(32);
 const OBSERVER = 'o'.repeat(32);
 
 export function changeOf(command: CommandCase): Change<CommandSite> {
@@ -52,7 +52,7 @@ export function changeOf(command: CommandCase): Change<CommandSite> {
         results.push(result);
         return result.code === 0;
       };
-      return { send, verify: () => command.verify?.(results, site) };
+      return { send, lastWords: () => results.at(-1)?.stderr ?? '', verify: () => command.verify?.(results, site) };
     },
   };
 }

@@ -16,6 +16,8 @@ export interface Site {
 export interface Attempt {
   /** Runs the command, or presses the button. Resolves with whether the user was told that it has succeeded. */
   send(): Promise<boolean>;
+  /** What the user was told last, for the message of a failed test. */
+  lastWords?(): string;
   /** Checks what the state does not show, such as that a secret works. It runs at the end. */
   verify?(): Promise<void> | void;
 }
@@ -76,7 +78,10 @@ async function runOnce<S extends Site>(change: Change<S>, loss: Loss | undefined
     proxy.lose(loss);
     const isDone = await attempt.send();
     const changes = [...proxy.changes];
-    assert.ok(loss ? changes.length >= loss.nth : isDone, loss ? 'nothing was lost' : 'the undisturbed run has failed');
+    assert.ok(
+      loss ? changes.length >= loss.nth : isDone,
+      loss ? 'nothing was lost' : `the undisturbed run has failed: ${attempt.lastWords?.() ?? ''}`,
+    );
 
     // The repetition may be refused, as that of a deletion is. Only its effect counts.
     proxy.heal();

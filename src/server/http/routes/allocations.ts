@@ -54,7 +54,7 @@ import { waitOf } from '../wait.ts';
 
 interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
-  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'renew' | 'releaseById'>;
+  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'updateNic' | 'renew' | 'releaseById'>;
   readonly bulk: Bulk;
   readonly listing: AllocationListing;
   readonly history: HistoryService;
@@ -238,12 +238,14 @@ export function allocationHandlers(
       };
 
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
+      if (isAdopted && query.whole_nic) throw invalid('whole_nic', 'it cannot be combined with vm_id or nic');
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
+      const update = query.whole_nic ? 'updateNic' : 'update';
       const changed = isAdopted
         ? await allocationsFor(query).adopt(scopeOf(ctx), params.id, adoption)
-        : await allocationsFor(query).update(scopeOf(ctx), params.id, attributes);
+        : await allocationsFor(query)[update](scopeOf(ctx), params.id, attributes);
 
-      if (!query.dry_run) new SameMacs(log).add([changed]).report(ctx);
+      if (mac !== undefined || isAdopted) new SameMacs(log).add([changed]).report(ctx);
       respondJson(ctx, 200, view.allocation(changed));
     },
 
