@@ -49,6 +49,8 @@ export interface AppOptions {
   readonly invitations?: Invitations | undefined;
   /** The URL at which other machines reach this node, if the operator has set one. */
   readonly advertiseUrl?: string | undefined;
+  /** Whether the server listens on an address that no other machine can reach. */
+  readonly isLoopbackOnly?: boolean | undefined;
   /** The certificate chain that this node presents, and the CAs of client certificates if it requires one. Absent without TLS. */
   readonly tls?:
     { readonly current: { readonly cert?: Buffer | undefined; readonly ca?: Buffer | undefined } } | undefined;

@@ -1,3 +1,4 @@
+import { isLoopback } from '../../config/setting-parsers.ts';
 import { packageVersion } from '../../base/process/version.ts';
 import { byToken } from '../http/access.ts';
 import type { AppOptions } from '../http/app.ts';
@@ -32,6 +33,7 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     invitations,
     version: packageVersion(),
     advertiseUrl: config.advertiseUrl,
+    isLoopbackOnly: config.socket === undefined && isLoopback(config.host),
     tls: config.tls,
     allowedHosts: config.socket === undefined ? config.allowedHosts : undefined,
     allowedOrigins: config.allowedOrigins,
