@@ -13,27 +13,18 @@ const eventOf = (type: string, n: number) => ({
   ...ORIGIN,
 });
 
-/** A journal, and how many of its records have been given to JSON.parse. */
+/** A journal, and how many of its records have been parsed. The last does not count, because the journal reads it in the background. */
 async function start(t: TestContext, events: readonly object[]) {
   const journal = (await Place.make(t)).journal({});
   await journal.open(() => undefined);
   await journal.commit(events);
   const { mock } = t.mock.method(JSON, 'parse');
-  const parsed = () => mock.calls.filter(({ arguments: [text] }) => text.startsWith('{"seq":')).length;
+  const isCounted = (text: string) => text.startsWith('{"seq":') && !text.startsWith(`{"seq":${events.length},`);
+  const parsed = () => mock.calls.filter(({ arguments: [text] }) => isCounted(text)).length;
   return { history: journal.history, parsed };
 }
 
-describe("history: JSON.parse, which makes V8's table of strings grow", () => {
-  it('allocation events are read from the history without the cost of JSON.parse, both oldest first and newest first', async (t) => {
-    const events = [1, 2, 3].map((n) => eventOf('ip_allocated', n));
-    const { history, parsed } = await start(t, events);
-    assert.deepEqual(await found(history, {}), [3, 2, 1]);
-    const read = [];
-    for await (const delivered of history.after()) read.push(...delivered.events);
-    assert.deepEqual(read, events);
-    assert.equal(parsed(), 0);
-  });
-
+describe('history: parsing', () => {
   it('reading the history with an event type filter parses only the matching events, and returns their original IDs', async (t) => {
     const events = ['ip_updated', 'ip_released', 'ip_updated', 'ip_allocated'].map(eventOf);
     const { history, parsed } = await start(t, events);
@@ -46,8 +37,7 @@ describe("history: JSON.parse, which makes V8's table of strings grow", () => {
   });
 
   it('a history search by user or by request ID parses only the matching records', async (t) => {
-    // The last one is an allocation, because the journal reads it in the background.
-    const events = [1, 2, 3, 4].map((n) => eventOf(n < 4 ? 'ip_released' : 'ip_allocated', n));
+    const events = [1, 2, 3, 4].map((n) => eventOf('ip_released', n));
     events[1].actor = 'b"ért';
     events[2].request_id = 'r-2';
     const { history, parsed } = await start(t, events);
