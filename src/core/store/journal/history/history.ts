@@ -20,6 +20,7 @@ import { commitsAfter, commitsIn } from './forwards.ts';
 import { hostnameNeedles } from './hostname-needles.ts';
 import type { SegmentIndex } from './index-file.ts';
 import { type Committed, Indexes, type ToRead } from './indexes.ts';
+import { NeedleFilters } from './needle-filters.ts';
 import type { ByteRange } from './byte-ranges.ts';
 
 /** Bytes per read. A search for a rare text skips most lines, so it uses large reads; other searches use small reads to answer early. */
@@ -32,6 +33,7 @@ type CommittedNow = () => Committed | undefined | Promise<Committed | undefined>
 interface Opened {
   readonly handle: FileHandle;
   readonly size: number;
+  readonly isJournal: boolean;
   /** The byte ranges to read, or undefined for the whole file. */
   readonly stretches: readonly ByteRange[] | undefined;
 }
@@ -49,6 +51,7 @@ export class JournalHistory implements History {
   readonly #dir: string;
   readonly #committed: CommittedNow;
   readonly #indexes: Indexes;
+  readonly #filters = new NeedleFilters();
 
   constructor(dir: string, committed: CommittedNow) {
     this.#dir = dir;
@@ -70,7 +73,7 @@ export class JournalHistory implements History {
       const file = toRead.stretches?.length === 0 ? undefined : await this.#openParts(base, toRead, committed);
       if (!file) continue; // nothing matches, or retention has just deleted the file
       try {
-        yield* this.#inFile(file, query, begins < before ? Number.POSITIVE_INFINITY : before);
+        yield* this.#inFile(base, file, query, begins < before ? Number.POSITIVE_INFINITY : before);
       } finally {
         await file.handle.close();
       }
@@ -159,7 +162,8 @@ export class JournalHistory implements History {
   }
 
   async *#inFile(
-    { handle, size, stretches = WHOLE }: Opened,
+    base: number,
+    { handle, size, isJournal, stretches: indexed }: Opened,
     query: HistorySearch,
     before: number,
   ): AsyncGenerator<Recorded> {
@@ -169,6 +173,7 @@ export class JournalHistory implements History {
     const chunk = isRare ? CHUNK_TO_SEARCH : CHUNK_TO_READ;
     try {
       const last = Number.isFinite(before) ? await offsetOf(handle, before, size, CHUNK_TO_READ) : size;
+      const stretches = indexed ?? (isJournal ? await this.#filters.find(base, handle, size, needles) : WHOLE) ?? WHOLE;
       for (const { from, end } of [...stretches].reverse()) {
         if (from >= last) continue;
         for await (const { seq, event } of recordsBackwards(handle, {
@@ -209,12 +214,12 @@ export class JournalHistory implements History {
     const file = await this.#open(base);
     if (!file) return undefined;
     const { handle, isJournal } = file;
-    if (isJournal && base === committed.base) return { handle, size: committed.bytes, stretches };
+    if (isJournal && base === committed.base) return { handle, size: committed.bytes, isJournal, stretches };
     try {
       const { size } = await handle.stat();
-      if (isJournal || !stretches || bytes === size) return { handle, size, stretches };
+      if (isJournal || !stretches || bytes === size) return { handle, size, isJournal, stretches };
       this.#indexes.forget(base);
-      return { handle, size, stretches: undefined };
+      return { handle, size, isJournal, stretches: undefined };
     } catch (error) {
       await handle.close();
       throw error;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { type FileHandle, open, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
 import type { Recorded } from '../../../../../src/core/store/history.ts';
 import { event, found } from '../../history.conformance.ts';
@@ -19,7 +19,7 @@ describe('history: a large file', () => {
     const events = range(1, COUNT).map((n) => event({ at: n, vm_id: `vm${n % 100}`, ip: ipOf(n) }));
     events[6000] = event({ at: 6001, vm_id: 'x'.repeat(200_000), ip: ipOf(1) });
     await journal.commit(events);
-    return { place, past: journal.history };
+    return { place, journal, past: journal.history };
   }
 
   it('searches of a large history file find the right events by VM, by address, and from any cursor', async (t) => {
@@ -63,6 +63,34 @@ describe('history: a large file', () => {
     whole.fill('x', 0, at - 200_000);
     await writeFile(place.path(name), whole);
     assert.deepEqual(await found(past, { after: '3000' }, 100), range(2900, 2999).reverse());
+  });
+
+  it('a second search for a VM or an address skips most of a large journal, and finds what was committed since', async (t) => {
+    const { place, journal, past } = await large(t);
+    const others = () => range(1, COUNT).map((n) => event({ vm_id: `other${n}`, ip: ipOf(COUNT + n) }));
+    const odd = ['größe', 'a"b', 'a\\'];
+    await journal.commit([...odd.map((vm_id) => event({ vm_id })), event({ ip: '10.200.0.1', end_ip: '10.200.0.9' })]);
+    await journal.commit(others());
+    assert.deepEqual(await Promise.all([found(past, { vm_id: 'late' }), found(past, { vm_id: 'late' })]), [[], []]);
+
+    await journal.commit([event({ vm_id: 'late' })]);
+    for (const [index, vm_id] of odd.entries()) assert.deepEqual(await found(past, { vm_id }), [COUNT + 1 + index]);
+    assert.deepEqual(await found(past, { ip: '10.200.0.5' }), [COUNT + 4]);
+
+    const handle = await open(place.path('journal-0.jsonl'));
+    const { size } = await handle.stat();
+    await handle.close();
+    const { mock } = t.mock.method(Object.getPrototypeOf(handle) as FileHandle, 'read');
+    for (const [query, ids] of [
+      [{ vm_id: 'late' }, [2 * COUNT + 5]],
+      [{ vm_id: 'other7' }, [COUNT + 11]],
+      [{ ip: ipOf(9000) }, [9000]],
+    ] as const) {
+      mock.resetCalls();
+      assert.deepEqual(await found(past, query), ids);
+      const read = mock.calls.reduce((sum, call) => sum + Number((call.arguments as unknown[])[2]), 0);
+      assert.ok(read < size / 3, `${read} of ${size} bytes`);
+    }
   });
 
   it('searching a large history file does not block the event loop', async (t) => {
