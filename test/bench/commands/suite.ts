@@ -45,14 +45,20 @@ const LONG: Readonly<Record<string, CommandLine>> = {
   backup: (_vm, folder) => `backup ${join(folder, 'backup.gz')}`,
 };
 
-/** The mean CPU seconds of a command's calls, and the memory in MiB. */
-interface Cost {
+/** The CPU seconds of one call. */
+interface Call {
   readonly server: number;
   readonly command: number;
-  /** The server's first call alone, which may build an index. */
-  readonly first: number;
-  /** By how much the server's resident size has grown during all calls. */
-  readonly serverGrowth: number;
+}
+
+interface Cost {
+  /** It may build an index. */
+  readonly first: Call;
+  /** The mean of the later calls, or the first call if there is no other. */
+  readonly later: Call;
+  /** The server's resident size after the calls, in MiB. */
+  readonly resident: number;
+  /** The command's largest resident size, in MiB. */
   readonly commandPeak: number;
 }
 
@@ -109,6 +115,7 @@ interface Place {
 
 async function measureSite(place: Place, { rounds, only }: Options, progress: Progress): Promise<Site> {
   const { server, vms, folder } = place;
+  await changeSite(server.url, 0, vms);
   await untilIdle(server.pid);
   const resident = residentMiB(server.pid);
   const costs: Record<string, Cost> = {};
@@ -117,31 +124,28 @@ async function measureSite(place: Place, { rounds, only }: Options, progress: Pr
   for (const [name, lineOf] of Object.entries({ ...SHORT, ...LONG })) {
     if (only?.test(name) === false) continue;
     progress(`${name}, ${vms} VMs`);
-    const calls = name in LONG ? 1 : rounds;
-    const residentBefore = residentMiB(server.pid);
 
-    const served: number[] = [];
-    const usages: NodeJS.ResourceUsage[] = [];
-    while (usages.length < calls) {
+    const calls: Call[] = [];
+    let commandPeak = 0;
+    while (calls.length <= (name in LONG ? 0 : rounds)) {
       await changeSite(server.url, ++asked, vms);
-      const cpuBefore = cpuMicroseconds(server.pid);
-      usages.push(await run(place, lineOf(siteVmOf((asked * 7919) % vms, vms), folder)));
-      served.push((cpuMicroseconds(server.pid) - cpuBefore) / 1e6);
+      const before = cpuMicroseconds(server.pid);
+      const usage = await run(place, lineOf(siteVmOf((asked * 7919) % vms, vms), folder));
+      const served = cpuMicroseconds(server.pid) - before;
+      calls.push({ server: served / 1e6, command: (usage.userCPUTime + usage.systemCPUTime) / 1e6 });
+      commandPeak = Math.max(commandPeak, usage.maxRSS / 1024);
     }
 
-    costs[name] = {
-      server: meanOf(served),
-      command: meanOf(usages.map((usage) => (usage.userCPUTime + usage.systemCPUTime) / 1e6)),
-      first: served[0] ?? 0,
-      serverGrowth: Math.max(0, residentMiB(server.pid) - residentBefore),
-      commandPeak: Math.max(...usages.map(({ maxRSS }) => maxRSS)) / 1024,
-    };
+    const first = meanOf(calls.slice(0, 1));
+    const later = calls.length > 1 ? meanOf(calls.slice(1)) : first;
+    costs[name] = { first, later, resident: residentMiB(server.pid), commandPeak };
   }
   return { vms, resident, costs };
 }
 
-function meanOf(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
+function meanOf(calls: readonly Call[]): Call {
+  const mean = (part: keyof Call) => calls.reduce((sum, call) => sum + call[part], 0) / calls.length;
+  return { server: mean('server'), command: mean('command') };
 }
 
 async function run({ server, build, folder }: Place, line: string): Promise<NodeJS.ResourceUsage> {
@@ -158,19 +162,23 @@ async function run({ server, build, folder }: Place, line: string): Promise<Node
   return JSON.parse(usage) as NodeJS.ResourceUsage;
 }
 
+function ratioOf(large: Call, small: Call): string {
+  return formatNumber((large.server + large.command) / (small.server + small.command), 2);
+}
+
 function tableOf({ name, small, large }: Build): Table {
   const few = formatNumber(small.vms, 0);
   const many = formatNumber(large.vms, 0);
   const rows = Object.entries(large.costs).map(([command, cost]) => {
     const beside = small.costs[command] ?? cost;
+    const seconds = [beside.later, cost.later].flatMap((call) => [call.server, call.command]);
     return [
       command,
-      ...[beside.server, beside.command, cost.server, cost.first, cost.command].map((seconds) =>
-        formatNumber(seconds, 3),
-      ),
-      formatNumber((cost.server + cost.command) / (beside.server + beside.command), 2),
+      ...seconds.map((each) => formatNumber(each, 3)),
+      ratioOf(cost.later, beside.later),
+      ratioOf(cost.first, beside.first),
       formatNumber(cost.commandPeak / beside.commandPeak, 2),
-      formatNumber(cost.serverGrowth, 0),
+      formatNumber(cost.resident, 0),
     ];
   });
   return {
@@ -180,15 +188,15 @@ function tableOf({ name, small, large }: Build): Table {
       `${few} VMs: server`,
       'command',
       `${many} VMs: server`,
-      'its first call',
       'command',
       'CPU ratio',
+      'of the first call',
       "command's memory ratio",
-      'server grew, MiB',
+      'larger server, MiB',
     ],
     rows,
     notes: [
-      'A VM is added before each call. The means include the first call. The growth is that of the larger server.',
+      'A VM is added before each call. The seconds are the means of the calls after the first, which may build an index.',
       `The servers began with ${formatNumber(small.resident, 0)} and ${formatNumber(large.resident, 0)} MiB.`,
     ],
   };
