@@ -303,6 +303,14 @@ const CLOUDS: readonly CommandCase[] = [
     line: 'drift create-subnet --apply',
   },
   { given: [PROVIDER], prepare: syncedSubnet, line: 'proposal add $ID --kind tag_subnet --tag a=b --apply' },
+  ...[
+    'network add 10.1.3.0/24 --account onprem:fake-1 --region region-1',
+    'network carve 10.1.4.0/22 --length 26 --name app',
+  ].map((words) => ({
+    given: [PROVIDER],
+    prepare: syncedSubnet,
+    line: `${words} --realize --provider lab --apply`,
+  })),
   { given: [PROVIDER], prepare: propose, line: 'proposal comment $ID --text fine' },
   { given: [PROVIDER], prepare: propose, line: 'proposal withdraw $ID' },
   { given: [PROVIDER], prepare: proposeAsOther, line: 'proposal reject $ID --reason no' },
