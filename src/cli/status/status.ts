@@ -4,7 +4,7 @@ import { describeSurvival, SINGLE_SERVER, survivalOf } from '../../api/wording/s
 import { attentionOf, causesOf } from '../../client/attention.ts';
 import type { ApiError, ClusterStatus, Summary } from '../../client/client.ts';
 import { plural } from '../../base/plural.ts';
-import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
+import { formatRoughDuration } from '../../base/duration.ts';
 import { AdvisedNames } from '../advice/advised-names.ts';
 import type { Context } from '../command.ts';
 import { targetOf } from '../connect/target.ts';
@@ -94,7 +94,7 @@ function serviceFacts(server: string, health: ServiceHealth, cluster: ClusterSta
   return [
     ['Server', server],
     ['Version', version],
-    ['Uptime', uptime_seconds === undefined ? undefined : durationText(uptime_seconds)],
+    ['Uptime', uptime_seconds === undefined ? undefined : formatRoughDuration(uptime_seconds)],
     ['Store', cluster_mode === undefined ? undefined : mode],
   ];
 }
@@ -102,14 +102,6 @@ function serviceFacts(server: string, health: ServiceHealth, cluster: ClusterSta
 function clusterText({ node_id, role, members, clients }: ClusterStatus): string {
   const healthy = members.filter((member) => member.healthy).length;
   return `cluster (node ${node_id} of ${(role === 'client' ? clients : members).length}), ${healthy} of ${plural(members.length, 'database member')} healthy`;
-}
-
-function durationText(seconds: number): string {
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 2 * HOUR_SECONDS) return `${Math.floor(seconds / 60)} min`;
-  return seconds < 2 * DAY_SECONDS
-    ? `${Math.floor(seconds / HOUR_SECONDS)} h`
-    : `${Math.floor(seconds / DAY_SECONDS)} days`;
 }
 
 function networkFacts({ networks, addresses, fullest, expiring }: Summary, isForPeople: boolean): Fact[] {

@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks';
 import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
+import { formatRoughDuration } from '../../base/duration.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import type { PageProps } from '../page.ts';
@@ -68,18 +69,12 @@ export function Release({ client, allocations, onClose }: FormProps) {
         of={allocations}
         effect={async ({ id }) => {
           const { cooldown_seconds: seconds } = await client.allocations.previewRelease(id);
-          return seconds > 0 ? `free for others in ${durationOf(seconds)}` : 'free for others at once';
+          return seconds > 0 ? `free for others in ${formatRoughDuration(seconds)}` : 'free for others at once';
         }}
       />
       <CurlCommand method="POST" path={`/api/v1/allocations/${first?.id ?? ''}/release`} />
     </Dialog>
   );
-}
-
-function durationOf(seconds: number): string {
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 2 * HOUR_SECONDS) return `${Math.round(seconds / 60)} min`;
-  return `${Math.round(seconds / HOUR_SECONDS)} h`;
 }
 
 const RENEWAL: FormSetting = {

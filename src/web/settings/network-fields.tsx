@@ -1,5 +1,6 @@
 import { useRef, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
+import { formatDuration, parseDuration } from '../../base/duration.ts';
 import { parseCidr, sizeOf } from '../../base/net/cidr.ts';
 import { isMarkLabel } from '../../core/own-labels.ts';
 import { GrowthSteps } from '../network/growth.tsx';
@@ -17,15 +18,7 @@ import {
   SECTIONS,
 } from './network-settings.ts';
 import { PoolFields } from './pool-fields.tsx';
-import {
-  creationBodyOf,
-  formatDuration,
-  type FormSetting,
-  parseDurationField,
-  type Texts,
-  textsOf,
-  updateBodyOf,
-} from './setting.ts';
+import { creationBodyOf, type FormSetting, type Texts, textsOf, updateBodyOf } from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
 const STICKY = formatDuration(NEW_STICKY_SECONDS);
@@ -143,7 +136,7 @@ function editBodyOf(settings: readonly FormSetting[], { labels, ...others }: Tex
 }
 
 function isSticky({ sticky_seconds = '' }: Texts): boolean {
-  return (parseDurationField(sticky_seconds) ?? 0) > 0;
+  return (parseDuration(sticky_seconds) ?? 0) > 0;
 }
 
 function currentTexts(network: Network): Texts {

@@ -1,5 +1,5 @@
 // Converts between the API's settings and the texts in a form's fields.
-import { DAY_SECONDS, HOUR_SECONDS } from '../../base/time-units.ts';
+import { formatDuration, parseDuration } from '../../base/duration.ts';
 import { normalizeRange } from '../allocations/addresses.ts';
 import { typedTimeOf } from '../dates.ts';
 
@@ -25,13 +25,6 @@ export interface FormSetting {
 
 /** The text of each form field, keyed by the setting's name. A flag's text is `true` or `false`. */
 export type Texts = Readonly<Partial<Record<string, string>>>;
-
-const UNITS = [
-  ['days', DAY_SECONDS],
-  ['hours', HOUR_SECONDS],
-  ['minutes', 60],
-  ['seconds', 1],
-] as const;
 
 /** Matches a comma that begins another label, as in `floor=2, owner=it`. Any other comma belongs to the value. */
 const NEXT_LABEL = /,(?=\s*[^\s,=]+\s*=)/;
@@ -92,7 +85,7 @@ function valueOf({ kind, empty, unit, isDecimal }: FormSetting, text: string): u
     case 'number':
       return (isDecimal ? /^\d{1,16}(?:\.\d+)?$/ : /^\d{1,16}$/).test(text) ? Number(text) : text;
     case 'duration':
-      return parseDurationField(text, unit) ?? text;
+      return parseDuration(text, unit) ?? text;
     case 'until':
       return typedTimeOf(text, 'end');
     case 'list':
@@ -129,25 +122,4 @@ function labelsOfLine(line: string): (readonly [string, string])[] {
 function splitAt(line: string, separator: RegExp): readonly [string, string] {
   const [first = '', rest = ''] = line.split(separator);
   return [first.trim(), rest.trim()];
-}
-
-/** Formats a duration in the largest unit that divides it evenly, such as `90 minutes`. */
-export function formatDuration(seconds: number): string {
-  if (seconds === 0) return '0';
-  const [unit, size] = UNITS.find(([, each]) => seconds % each === 0) ?? UNITS[3];
-  return seconds === size ? `1 ${unit.slice(0, -1)}` : `${seconds / size} ${unit}`;
-}
-
-/**
- * Parses a duration such as `3600`, `1.5h`, or `7 days` into whole seconds.
- *
- * @param bareUnit the seconds that a number without a unit stands for
- */
-export function parseDurationField(text: string, bareUnit = 1): number | undefined {
-  const [, count, unit = ''] = /^(\d{1,12}(?:\.\d*)?|\.\d+)\s*([a-z]*)$/.exec(text.trim().toLowerCase()) ?? [];
-  const size = unit === '' ? bareUnit : UNITS.find(([name]) => name.startsWith(unit))?.[1];
-  if (count === undefined || size === undefined) return undefined;
-
-  // Round before `Math.ceil`, because in floating point, 1.1 * 3600 is 3960.0000000000005.
-  return Math.ceil(Number((Number(count) * size).toFixed(6)));
 }
