@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
 
 /** Counts and checksums for comparing the states of two stores. Event families other than the pool's may add further counts. */
@@ -41,11 +41,13 @@ export function stateSummaryOf(reducers: Reducers): StateSummary {
 
 class Sum {
   readonly #lanes = new Uint32Array(LANES);
+  /** Reused, because a new buffer for each event takes longer than its hash. */
+  readonly #digest = Buffer.alloc(4 * LANES);
 
   add(event: DomainEvent): void {
     const text = JSON.stringify(Object.entries(event).sort(([a], [b]) => (a < b ? -1 : 1)));
-    const digest = createHash('sha256').update(text).digest();
-    for (let i = 0; i < LANES; i++) this.#lanes[i] = ((this.#lanes[i] ?? 0) + digest.readUInt32BE(4 * i)) >>> 0;
+    this.#digest.write(hash('sha256', text), 'hex');
+    for (let i = 0; i < LANES; i++) this.#lanes[i] = ((this.#lanes[i] ?? 0) + this.#digest.readUInt32BE(4 * i)) >>> 0;
   }
 
   get hex(): string {

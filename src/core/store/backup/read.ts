@@ -22,6 +22,8 @@ const NEWLINE = 0x0a;
 /** The maximum length of a line, in bytes. It is this large because a commit is never split across lines. */
 const LONGEST = 256 * 1024 * 1024;
 const GZIP = 0x1f;
+/** The bytes that are unpacked at once. Each chunk costs a round trip to a thread of zlib. */
+const CHUNK = 256 * 1024;
 const REMEDY = 'Nothing was changed. Copy the file again from its source, or use an earlier backup';
 
 /**
@@ -61,8 +63,8 @@ async function* textOf(file: string): AsyncGenerator<Buffer> {
   const handle = await open(file);
   const { buffer: first } = await handle.read(Buffer.alloc(1), 0, 1, 0);
   const input = handle.createReadStream({ start: 0 });
-  const text = first[0] === GZIP ? pipeline(input, createGunzip(), () => undefined) : input; // iterating below rethrows errors
-  yield* text as AsyncIterable<Buffer>;
+  const text = first[0] === GZIP ? pipeline(input, createGunzip({ chunkSize: CHUNK }), () => undefined) : input;
+  yield* text as AsyncIterable<Buffer>; // rethrows the errors of the pipeline
 }
 
 /** Checks the lines of a backup one after the other. */

@@ -14,7 +14,7 @@ export interface BackupSource extends Omit<BackupHead, 'families'> {
 }
 
 /** A line ends once it has this many characters, because encoding it blocks other requests. Events and commits are never split. */
-const CHARACTERS = 8 * 1024;
+const CHARACTERS = 32 * 1024;
 /** The cost of encoding one event, in time-slicer steps. */
 const ENCODE = 8;
 
