@@ -40,7 +40,7 @@ const BAD: Readonly<Record<string, readonly unknown[]>> = {
   'network-names': ['', '(', true],
   'compact-bytes': ['', '-1', '4MB', '1e6', true],
   'audit-retention': ['', '-1', '36501', '400d', '1.5', true],
-  'deleted-retention': ['', '-1', '366d', '1w', true],
+  'deleted-retention': ['', '-1', '366d', '1M', true],
   'etcd-prefix': ['', 'a', 'a/b/', '/a b/', '/ä/', '/a/log/', '/state', '/a/node/b/', true],
   'node-id': ['', 'a/b', 'a b', 'ä', 'x'.repeat(65), true],
   memory: ['maybe', '2', ''],

@@ -61,7 +61,8 @@ export async function readPhpIpam(
         'is not a lease file, and has no header: add one with the heading "IP Address" or "Subnet"',
       );
     }
-    const remedy = "export it from phpIPAM in English, or name the column with --map 'HEADING=ip'";
+    const remedy =
+      "pass the DHCP server's own file, such as /var/lib/libvirt/dnsmasq/virbr0.status, export it from phpIPAM in English, or name the column with --map 'HEADING=ip'";
     throw fileError(file, `is not a lease file, and has no "Subnet" or "IP Address" column: ${remedy}`);
   }
 

@@ -1,7 +1,7 @@
 import { type ColumnChoice, IGNORE, isChoiceOf } from '../formats/columns.ts';
 import { type OnWideRow, readCsv } from '../formats/csv.ts';
 import { decode, isZip } from '../../base/input/decode.ts';
-import { quotedExcerpt, reading, type Warn } from '../../base/input/file-error.ts';
+import { fileError, quotedExcerpt, reading, type Warn } from '../../base/input/file-error.ts';
 import { type TextFormat, textFormatOf } from '../formats/format.ts';
 import { readPrintedTables } from '../formats/printed-table.ts';
 import { hasAddress } from '../formats/spelling.ts';
@@ -19,6 +19,10 @@ export type FileContent =
 /** Recognizes the format of a file. @throws PoolError `import_refused` */
 export function contentOf(bytes: Uint8Array, file: string): FileContent {
   if (isZip(bytes)) return { format: 'workbook', bytes };
+  if (bytes[0] === 0x1f && bytes[1] === 0x8b) {
+    throw fileError(file, 'is compressed with gzip: unpack it first, or pass a backup to ippool restore');
+  }
+
   return reading(file, () => {
     const text = withoutFence(decode(bytes, file));
     return { format: textFormatOf(text), text };

@@ -174,7 +174,7 @@ describe('a file that ippool does not read', () => {
       [`10.6.0.5 dev eth0 lladdr ${MAC} STALE`, CSV],
       ['{"ip":"10.6.0.5"}\n{"ip":"10.6.0.6"}', /JSON Lines.*line 2/, 2],
       [zip({ 'content.xml': '' }), /not an \.xlsx workbook: save it as \.xlsx or CSV, or unpack it/],
-      [gzipSync('ip'), /binary data.*unpack an archive/],
+      [gzipSync('ip'), /unpack it first, or pass a backup to ippool restore/],
       [
         workbookOf({ Lab: '<row r="3"><c r="B3" t="s"><v>7</v></c></row>' }),
         /the cell in row 3, column 2 is damaged: save/,
