@@ -43,7 +43,6 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
     '--pre-vote',
     '--auto-compaction-mode=periodic',
     `--auto-compaction-retention=${HISTORY}`,
-    `--quota-backend-bytes=${QUOTA_BYTES}`,
     '--logger=zap',
     '--log-level=warn',
     '--log-outputs=stderr',
@@ -54,7 +53,8 @@ export function argumentsOf(settings: MemberSettings, { state, members }: Initia
 
 /**
  * The environment of etcd. On a node made by setup, a proxy is meant for clouds and webhooks, but etcd would send its peer traffic there.
- * Behind a gate, the gate is the only proxy. etcd also refuses a variable that repeats a flag.
+ * Behind a gate, the gate is the only proxy. etcd also refuses a variable that repeats a flag, so the quota is a variable:
+ * an operator whose database is full must be able to raise it.
  */
 export function memberEnvironmentOf(
   { file }: MemberSettings,
@@ -65,7 +65,7 @@ export function memberEnvironmentOf(
   const isDropped = (name: string) =>
     name === 'ETCD_PRE_VOTE' || (ignoresProxies && /^(?:https?|no)_proxy$/i.test(name));
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !isDropped(name)));
-  return gate ? { ...kept, HTTP_PROXY: gate.proxy } : kept;
+  return { ETCD_QUOTA_BACKEND_BYTES: String(QUOTA_BYTES), ...kept, ...(gate && { HTTP_PROXY: gate.proxy }) };
 }
 
 /** The data folder of etcd. */

@@ -38,8 +38,6 @@ export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as
 export class EtcdEngine implements Engine {
   /** etcd's default limit for a request is 1.5 MiB, which must also hold the keys and the conditions. */
   readonly maxDocumentBytes = 1_500_000;
-  /** More could fill etcd's default quota of 2 GiB, and a full etcd refuses new VMs. */
-  readonly maxHistoryBytes = 2 ** 30;
   /** The prefix of all keys. It ends with a slash. */
   readonly prefix: string;
   readonly #client: EtcdClient;

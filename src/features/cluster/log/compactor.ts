@@ -132,8 +132,7 @@ export class Compactor {
    * either.
    */
   async #trim(): Promise<void> {
-    const { engine, slowest, log, retentionMs } = this.#options;
-    const { maxHistoryBytes = Infinity } = engine;
+    const { engine, slowest, retentionMs } = this.#options;
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
@@ -144,14 +143,10 @@ export class Compactor {
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
     }
 
-    const archives = await view.list(INDEX);
-    let left = archives.reduce((sum, document) => sum + archiveHeadOf(document).bytes, 0);
-    for (const document of archives) {
+    for (const document of await view.list(INDEX)) {
       const number = numberAfterPrefix(INDEX, document.name);
-      const { to, bytes } = archiveHeadOf(document);
-      const isExpired = to < slowest() - retentionMs();
-      if (number > needed || (!isExpired && left <= maxHistoryBytes)) return;
-      left -= bytes;
+      const isExpired = archiveHeadOf(document).to < slowest() - retentionMs();
+      if (number > needed || !isExpired) return;
 
       // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
       // begin this segment again nor append to the previous one. Once it is gone, the `isStored` condition stops a delayed write from
@@ -159,10 +154,6 @@ export class Compactor {
       const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
       const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // left by a process that was killed
       await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });
-      if (isExpired) continue;
-
-      const until = new Date(to).toISOString();
-      log('info', { until }, 'deleted history before the end of its retention, because etcd keeps at most 1 GiB');
     }
   }
 

@@ -16,7 +16,7 @@ import { runCli } from '../../../support/cli.ts';
 import { discard, evidenceFolder } from '../../../support/evidence.ts';
 import { REAL_LIMITS_ENV } from '../../../support/limit.ts';
 import { cached } from '../../../support/programs/cache.ts';
-import { etcdBinary, missingEtcd } from '../../../support/programs/etcd-binary.ts';
+import { missingEtcd } from '../../../support/programs/etcd-binary.ts';
 import { freePorts } from '../../../support/programs/etcd.ts';
 import { OwnMembers } from '../../../support/programs/own-members.ts';
 import { missingProgram, missingTools } from '../../../support/programs/tools.ts';
@@ -56,11 +56,7 @@ describe('a cluster that setup has made', { skip }, () => {
     ca = readFileSync(caFile, 'utf8');
     const proxy = `http://127.0.0.1:${(await freePorts(1))[0]}`;
     const env = { ...REAL_LIMITS_ENV, HTTPS_PROXY: proxy, https_proxy: proxy, ETCD_PRE_VOTE: 'true' };
-    nodes = await OwnMembers.prepare(3, flags, env);
-    nodes.binary = join(home, 'etcd');
-    writeFileSync(nodes.binary, `#!/bin/sh\nexec ${etcdBinary()} "$@" --quota-backend-bytes=8000000\n`, {
-      mode: 0o755,
-    });
+    nodes = await OwnMembers.prepare(3, flags, { ...env, ETCD_QUOTA_BACKEND_BYTES: '8000000' });
     const initial_members = Object.fromEntries([...nodes.addresses].map(([id, address]) => [`hv${id}`, address]));
     for (const [id, raft_addr] of nodes.addresses) {
       const data_dir = nodes.dataDir(id);

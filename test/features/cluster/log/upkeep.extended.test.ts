@@ -20,8 +20,8 @@ const NOON = Date.parse('2026-07-01T12:00:00Z');
 const SMALL = { segmentBytes: 1, snapshotBytes: 1 };
 
 async function nodeOn(t: TestContext, shelf: Shelf, options: Partial<LogStoreOptions> = {}): Promise<LogStore> {
-  const { reducers = reducersOf(new AddressSpace()), engine = new MemoryEngine(shelf) } = options;
-  const store = logStore(t, engine, { ...SMALL, ...options, reducers });
+  const { reducers = reducersOf(new AddressSpace()) } = options;
+  const store = logStore(t, new MemoryEngine(shelf), { ...SMALL, ...options, reducers });
   await store.open(({ events }) => events.forEach((event) => reducers.apply(event)));
   return store;
 }
@@ -88,26 +88,12 @@ describe('upkeep of a shared log', () => {
     assert.equal(pool.network('default').count, 4 + LAST.length);
   });
 
-  it('a cluster deletes its oldest history when its database has no room for more, even within the retention period', async (t) => {
-    const { shelf, one } = await aged(t, 30 * DAY);
-    await one.close();
-    const next = await nodeOn(t, shelf, {
-      node: 'next',
-      now: () => NOON,
-      retentionMs: () => 30 * DAY,
-      engine: Object.assign(new MemoryEngine(shelf), { maxHistoryBytes: 2000 }),
-    });
-    await commitLast(shelf, next);
-    await until('the old history is gone', async () => !(await ownersIn(next)).includes('old'));
-    assert.equal((await ownersIn(next)).at(-1), LAST.at(-1));
-  });
-
-  it('a cluster whose database has no quota keeps more than 1 GiB of history', async (t) => {
+  it('a cluster keeps its history for the retention period, however large it is', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     const first = numbered(INDEX, 1);
     await until('it is archived', () => shelf.documents.has(first));
     const head = archiveHeadOf(shelf.documents.get(first)!);
-    shelf.change({ put: [[first, JSON.stringify({ ...head, bytes: 2 ** 31 })]] });
+    shelf.change({ put: [[first, JSON.stringify({ ...head, bytes: 2 ** 40 })]] });
 
     // One pass deletes a snapshot and then the archives, so a later pass proves that it has ended.
     let next = 10;
