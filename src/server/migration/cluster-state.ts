@@ -98,7 +98,7 @@ export class ClusterState implements ClusterSource {
     const isInUse = others.length > 0 || (await view.list(SNAPSHOT)).length > 0;
     if (isInUse || before?.startsWith(MIGRATION) === false) throw this.#occupied();
     const remove = [FIRST.state, FIRST.archive, FIRST.index, FIRST.filter];
-    await this.#change({ when: [[FIRST.segment, before]], put: [[FIRST.segment, this.#word]], remove });
+    await this.#change({ when: [[FIRST.segment, before]], put: [[FIRST.segment, this.#word]], remove, past: [] });
     let count = 0;
     for await (const { items, value } of packed(events, this.#engine.maxDocumentBytes)) {
       const name = numbered(FIRST.state, count++);
@@ -130,7 +130,9 @@ export class ClusterState implements ClusterSource {
       for await (const { items, value } of packed(units, this.#engine.maxDocumentBytes)) {
         bytes += value.length;
         indexer.add(items, chunks);
-        await this.#change({ when: [this.#isOwn], put: [[numbered(FIRST.archive, chunks++), value]] });
+        const name = numbered(FIRST.archive, chunks++);
+        const past = items.flatMap(([, each]) => each);
+        await this.#change({ when: [this.#isOwn, [name, undefined]], put: [[name, value]], past });
       }
     };
 

@@ -28,18 +28,23 @@ interface KeptRevocations {
 const WITHDRAWALS: readonly string[] = ['token_revoked', 'token_rotated', 'signed_out'];
 const UNREADABLE =
   'the replaced data is unreadable, so tokens that were revoked or rotated after the backup work again: revoke them';
+const UNKNOWN =
+  'tokens that were revoked or rotated after the backup work again: revoke them, or restore with --revocations-from a later backup';
 
 /**
  * Applies the later revocations, rotations, and sign-outs of the replaced data to the state of a backup. Token IDs are random, so the data
  * of another site changes nothing.
  *
- * @param source the replaced data, or its folder, which is not locked and stays as it is
+ * @param source the replaced data, or its folder, which is not locked and stays as it is; undefined if the user has named none
  */
-export async function keepRevocations(backup: LoadedBackup, source: ReplacedAccess | string): Promise<KeptRevocations> {
+export async function keepRevocations(
+  backup: LoadedBackup,
+  source?: ReplacedAccess | string,
+): Promise<KeptRevocations> {
   const tokens = tokensIn(backup.reducers);
   const replaced =
     typeof source === 'string' ? await accessInFolder(source, backup.reducers).catch(() => undefined) : source;
-  if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [UNREADABLE] };
+  if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [source === undefined ? UNKNOWN : UNREADABLE] };
 
   const hadAdmin = hasLastingAdmin(tokens);
   const events: AccessEvent[] = [];

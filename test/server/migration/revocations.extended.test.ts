@@ -37,7 +37,7 @@ function folders(t: TestContext) {
       },
     };
   };
-  return { folder, run };
+  return { folder, run, file };
 }
 
 describe('restore --replace', () => {
@@ -91,6 +91,21 @@ describe('restore --replace', () => {
       assert.doesNotMatch(await target.restore(), /token/);
       assert.deepEqual(await target.statuses(...secrets, outdated), [200, 200, 401]);
     }
+  });
+
+  it('a restore to a new place says that revoked tokens work again, unless it is given a later backup', async (t) => {
+    const { folder, run, file } = folders(t);
+    const [site, plain, informed] = ['site', 'plain', 'informed'].map(folder);
+    await site.init();
+    const secrets = [await site.create('root', 'admin'), await site.create('leaver', 'admin')];
+    await site.backUp();
+    await site.revoke('leaver');
+    await run('backup', `${file}.later`, '--db', site.dir);
+
+    assert.match(await run('restore', file, '--db', plain.dir), /work\s+again[^]*--revocations-from/);
+    const output = await run('restore', file, '--db', informed.dir, '--revocations-from', `${file}.later`);
+    assert.match(output, /stay revoked: leaver/);
+    assert.deepEqual(await informed.statuses(...secrets), [200, 401]);
   });
 
   it('a restore over unreadable data succeeds, and says that revoked tokens work again', async (t) => {

@@ -41,6 +41,12 @@ export const restore: Command = {
       kind: 'switch',
       help: 'Restore over an existing data folder, moving its files to a subfolder',
     },
+    {
+      name: 'revocations-from',
+      kind: 'text',
+      completes: 'file',
+      help: 'A later backup, such as one of the data that you replace; its revoked tokens stay revoked',
+    },
     { name: 'dry-run', kind: 'switch', help: 'Only check the backup and show what it contains' },
     ...NODE_FLAGS,
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
@@ -75,7 +81,7 @@ export const restore: Command = {
       { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
       { waitAfterRestore },
-      { keepRevocations },
+      { accessInCopy, keepRevocations },
       { withFile },
     ] = await Promise.all([
       import('../../../server/wiring/offline.ts'),
@@ -87,9 +93,14 @@ export const restore: Command = {
 
     if (place && place.kind !== 'folder' && input.on('replace')) {
       const text =
-        '--replace works only with --db: in a database, restore to an unused --etcd-prefix or --postgres-schema';
+        '--replace works only with --db: in a database, back up the data, and restore to an unused --etcd-prefix or --postgres-schema with --revocations-from that backup';
       throw new PoolError('usage', text, { field: '--replace' });
     }
+
+    const readAccess = async (file: string, path: string) =>
+      accessInCopy(await loadBackup(path, emptyReducers(), file));
+    const laterBackup = input.text('revocations-from');
+    const newer = laterBackup === undefined ? undefined : await withFile(laterBackup, readAccess);
 
     return withFile(named, async (file, path) => {
       if (place?.kind === 'folder') await refuseNodeFolder(place.value, file === path ? file : 'FILE');
@@ -100,11 +111,12 @@ export const restore: Command = {
       const keepIn = input.on('replace')
         ? `before-restore-${new Date(now).toISOString().replaceAll(':', '-')}`
         : undefined;
-      const { later = [], notes = [] } = place && keepIn && !isDry ? await keepRevocations(loaded, place.value) : {};
+      const replaced = newer ?? (keepIn && !isDry ? place?.value : undefined);
+      const { later, notes } = await keepRevocations(loaded, replaced);
       const restoreTo = async (target: DataLocation): Promise<void> => {
         if (target.kind === 'folder') return restoreFolder({ ...loaded, later }, target.value, now, keepIn);
         const config = await databaseConfigOf(context, target);
-        const write = () => withClusterState(config, (cluster) => restoreCluster(loaded, cluster));
+        const write = () => withClusterState(config, (cluster) => restoreCluster({ ...loaded, later }, cluster));
         return target.kind === 'node' ? withNewMember(config, write) : write();
       };
       const changes = disarm(loaded, now);

@@ -23,6 +23,8 @@ export interface DocumentChange {
   readonly remove?: readonly string[];
   /** Snapshot events for part of the initial state, before the first segment. Used by a database that also keeps the state in tables. */
   readonly state?: readonly DomainEvent[];
+  /** Part of the history before the first segment, for such a database. An empty list deletes what an interrupted migration has added. */
+  readonly past?: readonly DomainEvent[];
 }
 
 export interface Changed {
@@ -93,8 +95,6 @@ export class EngineError extends PoolError {
 export interface Engine {
   /** The maximum size of a document that the database accepts, in bytes. Undefined if it has no limit that matters. */
   readonly maxDocumentBytes?: number;
-  /** The most history that the database has room for, in bytes of the original records. Undefined if it has no quota. */
-  readonly maxHistoryBytes?: number;
   /**
    * Initializes the database for ippool, or only checks it if `isReadOnly` is set.
    *

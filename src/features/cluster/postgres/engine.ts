@@ -10,6 +10,7 @@ import type {
 } from '../log/engine.ts';
 import { EngineError, WATCHED } from '../log/engine.ts';
 import { numberAfterPrefix, numbered, RECORD, SEGMENT } from '../log/names.ts';
+import { withPastRows } from './history.sql.ts';
 import { areApart, rowsText, unitsText } from './judgement.ts';
 import { type PostgresSession, type Servers, SessionLane } from './connection.ts';
 import { bytes, bytesArray, identifier, literal, textArray } from './literal.ts';
@@ -165,16 +166,26 @@ export class PostgresEngine implements Engine {
     return `; BEGIN; COMMIT; ${this.#documentsQuery(others)}`;
   }
 
-  async change({ when = [], put = [], remove = [], state = [] }: DocumentChange): Promise<Changed> {
+  async change({ when = [], put = [], remove = [], state = [], past }: DocumentChange): Promise<Changed> {
     const conditions = [textArray(when.map(([name]) => name)), bytesArray(when.map(([, value]) => value))];
     const documents = [textArray(put.map(([name]) => name)), bytesArray(put.map(([, value]) => value))];
     const values = [...conditions, ...documents, textArray(remove), literal(rowsText(state))].join();
-    const [row] = await this.#call(this.#writes, `change_documents(${this.#seen()}, ${values})`);
+    const call = `${this.#place}.change_documents(${this.#seen()}, ${values})`;
+    const text = past && (await this.#ownsTables()) ? withPastRows(this.#place, call, past) : `SELECT * FROM ${call}`;
+
+    const [row] = (await this.#writes.query(text)).at(-1)?.rows ?? [];
     const [isDone, position, mark, found] = row as [boolean, string, string, ([number, string] | null)[] | null];
     this.#learn(position, mark);
     const foundOf = (there: [number, string] | null, i: number): Document | undefined =>
       there ? { name: when[i]?.[0] ?? '', position: there[0], value: Buffer.from(there[1], 'hex') } : undefined;
     return { isDone, position: Number(position), found: isDone ? [] : (found ?? []).map(foundOf) };
+  }
+
+  async #ownsTables(): Promise<boolean> {
+    const [found] = await this.#writes.query(
+      `SELECT FROM pg_class WHERE oid = ${literal(`${this.#place}.history`)}::regclass AND pg_has_role(relowner, 'USAGE')`,
+    );
+    return found?.rowCount === 1;
   }
 
   async view(): Promise<DocumentView> {

@@ -1,3 +1,7 @@
+import type { DomainEvent } from '../../../core/store/reducers.ts';
+import { pastText } from './judgement.ts';
+import { literal } from './literal.ts';
+
 /**
  * The `history` table, partitioned by month, in which people can query past changes. Nodes read their history from the documents instead.
  */
@@ -34,3 +38,22 @@ BEGIN
 EXCEPTION WHEN lock_not_available THEN NULL; -- somebody reads it: later
 END $$;
 `;
+
+/**
+ * Returns statements that call `change_documents` and, if its conditions hold, apply its `past` to the table. The last one returns the
+ * call's result. They need the role that owns the tables, but unlike a new function, they need no step of the schema.
+ *
+ * @param place the quoted name of the schema
+ */
+export function withPastRows(place: string, call: string, past: readonly DomainEvent[]): string {
+  const rows = `jsonb_populate_recordset(NULL::history, ${literal(pastText(past))})`;
+  const recorded = 'least(at, now())';
+  const change =
+    past.length === 0
+      ? 'DELETE FROM history USING done WHERE is_done'
+      : `INSERT INTO history SELECT ${recorded}, at, type, actor, vrf, network, ip, end_ip, vm_id, nic FROM done, ${rows} WHERE is_done`;
+
+  return `SELECT set_config('search_path', ${literal(`${place}, pg_temp`)}, true), set_config('ippool.writes', 'on', true);
+    SELECT add_month(min(${recorded})) FROM ${rows} GROUP BY date_trunc('month', ${recorded} AT TIME ZONE 'UTC');
+    WITH done AS (SELECT * FROM ${call}), changed AS (${change}) SELECT * FROM done`;
+}

@@ -15,17 +15,28 @@ import type { CommitUnit } from '../log/record.ts';
 /** Encodes units as JSON for the SQL functions that test and apply them; see {@link ./rule.sql.ts}. */
 export function unitsText(units: readonly CommitUnit[]): string {
   const ids = new AllocationIds();
-  const all = units.map(({ on, claims, changes, events }) => {
-    const rows = events.flatMap((event): object[] => {
-      // Events outside the pool's family affect only the `account` and `history` tables.
-      if (!isPoolEvent(event)) {
-        return [{ type: event.type, at: timeOf(event.at), actor: event.actor, ...accountOf(event) }];
-      }
-      return 'network' in event ? [rowOf(event, ids)] : [];
-    });
-    return [on, claims.flatMap((claim) => claimOf(claim, ids)), changes, rows];
-  });
+  const all = units.map(({ on, claims, changes, events }) => [
+    on,
+    claims.flatMap((claim) => claimOf(claim, ids)),
+    changes,
+    eventRowsOf(events, ids),
+  ]);
   return jsonText(all);
+}
+
+/** Encodes past events as rows of the `history` table in JSON. */
+export function pastText(events: readonly DomainEvent[]): string {
+  return jsonText(eventRowsOf(events, new AllocationIds()));
+}
+
+function eventRowsOf(events: readonly DomainEvent[], ids: AllocationIds): object[] {
+  return events.flatMap((event): object[] => {
+    // Events outside the pool's family affect only the `account` and `history` tables.
+    if (!isPoolEvent(event)) {
+      return [{ type: event.type, at: timeOf(event.at), actor: event.actor, ...accountOf(event) }];
+    }
+    return 'network' in event ? [rowOf(event, ids)] : [];
+  });
 }
 
 /** Encodes snapshot events as table rows in JSON, grouped by event type. */
