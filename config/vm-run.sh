@@ -20,7 +20,7 @@
 # IPPOOL_RELEASE     never has the effect of --keep
 # IPPOOL_VM_NETWORK  one network by id, name, or CIDR; default: default
 # IPPOOL_MAC         MAC address of the guest; the default, auto, derives one from the address
-# IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique: reap releases what that host does not run.
+# IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique.
 # IPPOOL_RUN_DIR     folder for the saved responses, if root owns it; default /var/lib/ippool-vm-run
 #
 # Requires root, iproute2, flock, and curl 7.71 or later. `run` passes on signals and the exit code of COMMAND, and exits with 125
@@ -285,6 +285,11 @@ prepare() {
   [ -d $locks ] || (umask 077 && mkdir -p $locks) 2>/dev/null || true
   [ -w $locks ] || fail "cannot write to $locks: run vm-run.sh as root"
   open_folder
+
+  # Tells apart hosts that have one name. The hardware's ID outlasts a new installation, and differs between clones.
+  read -r machine 2>/dev/null </sys/class/dmi/id/product_uuid || read -r machine 2>/dev/null </etc/machine-id || machine=''
+  [ -z "$machine" ] || machine=$(printf 'ippool %s' "$machine" | sha256sum)
+  machine=${machine%"${machine#????????????????????}"}
 }
 
 # fold_id ID: sets $folded. ippool ignores the case of a UUID, and may list it in another spelling.
@@ -354,7 +359,7 @@ clean_up() {
 allocate() {
   VM_TAP=$tap VM_IP='' subnet='' is_new=false is_lease=false
   call start --data-urlencode "vm_id=$id" --data-urlencode "networks=$network" --data-urlencode "wished_mac=${IPPOOL_MAC:-auto}" \
-    --data "lifetime=$wanted&take_over=$take_over"
+    --data "lifetime=$wanted&take_over=$take_over&machine=$machine"
   printf %s "$warnings" >&2
   [ -n "$VM_IP" ] || not_from_ippool
   if [ "$is_new" = true ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
@@ -608,7 +613,11 @@ reap_each() {
 candidates() {
   printf '%s\n' "$body" | while read -r line; do
     [ "$(member lifetime "$line")" = run ] || continue
-    id=$(member vm_id "$line")
+    id=$(member vm_id "$line") starter=$(member ippool/machine "$line")
+    if [ -n "$machine" ] && [ "${starter:-$machine}" != "$machine" ]; then
+      warn "another machine with the name $host has started $id: give each host its own IPPOOL_HYPERVISOR. If that machine is gone, run: ippool release $(member ip "$line") --network $(member network_id "$line")"
+      continue
+    fi
     echo "$(tap_of "$id") $id $(member ip "$line") $(member network_id "$line")"
   done
   for file in "$locks"/vm-*; do

@@ -30,6 +30,8 @@ interface Marks {
   readonly attachments: ReadonlyMap<string, string>;
   /** The guest whose attachments share the address. */
   readonly attachedGuest: string;
+  /** A hash of the ID of the machine on which CNI or vm-run.sh has last started the guest. It tells apart hosts that have one name. */
+  readonly machine: string;
   /** The workloads of OVN-Kubernetes that use the address; at most {@link MAX_OVN_REFERENCES}. */
   readonly ovnReferences: readonly OvnReference[];
   /** The name that OVN-Kubernetes uses for the owner of the address, such as a VM. */
@@ -163,6 +165,7 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
     write: (attachments) => [...attachments].map(([key, description]) => [ATTACHMENT + key, description]),
   },
   attachedGuest: text('ippool/cni-guest'),
+  machine: text('ippool/machine'),
   ovnReferences: {
     owns: (label) => REFERENCES.some(({ owns }) => owns(label)),
     read: (labels) => {

@@ -255,6 +255,31 @@ describe('config/vm-run.sh', { skip }, () => {
     assert.deepEqual(await allocated(), ['elsewhere', 'hooked']);
   });
 
+  it('"vm-run.sh reap" spares the VMs of another machine with the same name, and follows a VM that is taken over', async () => {
+    const ids = '/sys/class/dmi/id/product_uuid /etc/machine-id';
+    const asTwin = (line: string) =>
+      run(
+        `echo twin > twin-id; unshare --mount sh -ec 'for id in ${ids}; do [ ! -e $id ] || mount --bind twin-id $id; done; ${line}' 2>&1`,
+      );
+    const reapOwn = () => run('rm -f /run/ippool-vm-run/*; vm-run.sh reap 2>&1');
+    const startAndVanish = (flags: string) =>
+      `vm-run.sh run a ${flags} -- true; ip link delete $(ls /run/ippool-vm-run)`;
+    await run('[ -e /etc/machine-id ] || [ -e /sys/class/dmi/id/product_uuid ]');
+
+    await asTwin(startAndVanish(''));
+    const [, remedy] = /another machine with the name .* run: (.*)/.exec(await reapOwn()) ?? assert.fail();
+    assert.deepEqual(await allocated(), ['a']);
+    await run(remedy);
+    assert.deepEqual(await allocated(), []);
+
+    await asTwin(startAndVanish(''));
+    await run(startAndVanish('--take-over'));
+    await asTwin('vm-run.sh reap');
+    assert.deepEqual(await allocated(), ['a']);
+    await reapOwn();
+    await assertNothingLeft();
+  });
+
   it("vm-run.sh --keep leaves a VM's address allocated after the VM ends and across a reboot, until the VM runs without --keep", async () => {
     await run(`vm-run.sh run a --keep -- ${BRIEF}`);
     const kept = await allocated('id');

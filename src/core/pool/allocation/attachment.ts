@@ -9,6 +9,8 @@ import type { Attributes } from '../events/events.ts';
 /** A CNI attachment: one interface of a container on a host, set up through one CNI network configuration. */
 export interface Attachment extends AttachmentReference {
   readonly host: string;
+  /** The mark of the host's machine, if the plugin knows it. */
+  readonly machine: string | undefined;
   /** The name of a guest whose attachments may use the address at the same time, as during a live migration. */
   readonly guest: string | undefined;
 }
@@ -30,7 +32,12 @@ export interface AttachmentReference {
  * The change that removes all attachment marks. It is also applied when an allocation moves to another VM, so that the previous VM's
  * attachments cannot release the allocation.
  */
-export const DETACHED: MarksChange = { addedByCni: null, attachments: null, attachedGuest: null } as const;
+export const DETACHED: MarksChange = {
+  addedByCni: null,
+  attachments: null,
+  attachedGuest: null,
+  machine: null,
+} as const;
 
 function attachmentsOf({ meta }: Attributes = {}): [key: string, description: string][] {
   return [...(markOf(meta, 'attachments') ?? [])];
@@ -48,11 +55,13 @@ export function attachmentKeysOf(attributes: Attributes): string[] {
  */
 export function markAttached(attachment: Attachment, current: Attributes | undefined): MarksChange {
   if (current) refuseSecondUser(attachment, current);
-  const { key, description, guest } = attachment;
+  const { key, description, guest, machine } = attachment;
   return {
     addedByCni: current ? undefined : true,
     attachments: new Map(attachmentsOf(current)).set(key, description),
     attachedGuest: guest,
+    // The pods of a guest share its address across machines.
+    machine: guest === undefined ? machine : undefined,
   };
 }
 

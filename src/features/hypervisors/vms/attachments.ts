@@ -1,5 +1,5 @@
 import { invalid, PoolError } from '../../../base/errors.ts';
-import { attachmentFilter } from '../../../core/own-labels.ts';
+import { attachmentFilter, markOf } from '../../../core/own-labels.ts';
 import {
   type Attachment,
   attachmentKeysOf,
@@ -76,16 +76,24 @@ export class Attachments {
   /**
    * Detaches every stale attachment in the given networks, and in the networks into which they are renumbered.
    *
+   * @param machine if set, the attachments of other machines stay, even if their host has the same name
    * @throws PoolError `network_not_found`
    */
-  async collect(scope: Scope, attached: AttachedNetworks, isStale: (key: string) => boolean): Promise<void> {
+  async collect(
+    scope: Scope,
+    attached: AttachedNetworks,
+    isStale: (key: string) => boolean,
+    machine?: string,
+  ): Promise<void> {
     await this.#options.transactions.order.runRelease(async (turn) => {
       const vmIds = new Set<string>();
       const named = await this.#resolve(scope, attached);
       for (const { id } of new Set([...named, ...named.map((network) => this.#successorOf(scope, network))])) {
         for await (const slice of this.#options.listing.list(scope, { network: id })) {
           for (const { allocation } of slice) {
-            if (attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
+            const isOwn =
+              machine === undefined || machine === (markOf(allocation.attributes.meta, 'machine') ?? machine);
+            if (isOwn && attachmentKeysOf(allocation.attributes).some(isStale)) vmIds.add(allocation.vm_id);
           }
         }
       }

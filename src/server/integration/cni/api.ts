@@ -98,9 +98,12 @@ export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: 
     const isStale = call.staleness();
     if (!isStale) return;
 
-    // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
     const networks = attachedNetworksOf(call.config);
-    await folder.remove(isStale, () => attachments.collect(scope, networks, (key) => isStale(key) && ctx.writable));
+    // Stop if the plugin has disconnected: its runtime then goes on to start containers that are not in the list.
+    const isGone = (key: string) => isStale(key) && ctx.writable;
+    // With ipam.host, any machine may clean up for a host that is lost.
+    const machine = call.config.ipam.host === undefined ? call.machine : undefined;
+    await folder.remove(isStale, () => attachments.collect(scope, networks, isGone, machine));
   });
 
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
@@ -114,6 +117,7 @@ function callOf(ctx: Context, config: CniConfig): CniCall {
   requireVersion(config);
   return new CniCall(config, {
     host: ctx.get('CNI-Host'),
+    machine: ctx.get('CNI-Machine'),
     containerId: ctx.get('CNI-ContainerID'),
     // Node decodes headers as Latin-1, but the name must match its UTF-8 form in the list of a GC request.
     ifname: Buffer.from(ctx.get('CNI-Ifname'), 'latin1').toString(),

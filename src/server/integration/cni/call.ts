@@ -9,6 +9,7 @@ import { attachedNetworksOf, type CniConfig } from './config.ts';
 /** The environment variables that the plugin's script forwards. A variable that is not set is empty. */
 export interface Environment {
   readonly host: string;
+  readonly machine: string;
   readonly containerId: string;
   readonly ifname: string;
   readonly args: string;
@@ -42,6 +43,12 @@ export class CniCall {
     return HOST.test(this.#host) ? this.#host : undefined;
   }
 
+  /** The mark of the calling machine. The ID itself is not stored, because only root may read it. */
+  get machine(): string | undefined {
+    const { machine } = this.#environment;
+    return machine === '' ? undefined : digestOf(machine);
+  }
+
   /**
    * Identifies the attachment for DEL and CHECK. It does not use the arguments, because Multus passes some of them only to ADD. It
    * accepts names that ADD refuses, because after a failed ADD a runtime repeats DEL until it succeeds.
@@ -71,7 +78,13 @@ export class CniCall {
     }
     this.#requireHost();
     const guest = this.#kubeVirtGuest();
-    return { ...reference, vmId: guest?.vmId ?? reference.vmId, host: this.#host, guest: guest?.name };
+    return {
+      ...reference,
+      vmId: guest?.vmId ?? reference.vmId,
+      host: this.#host,
+      machine: this.machine,
+      guest: guest?.name,
+    };
   }
 
   nic(): DeclaredNic {

@@ -11,6 +11,7 @@ import { MAC, nic, startVmSite } from '../../http/vms/site.ts';
 interface Caller {
   readonly id?: string;
   readonly host?: string;
+  readonly machine?: string;
   readonly ifname?: string;
   readonly args?: string;
   readonly ipam?: object;
@@ -21,11 +22,11 @@ async function start(options: AppOptions = {}) {
   const site = await startVmSite(options);
   const call = async (
     command: string,
-    { id = 'c1', host = 'a', ifname = 'eth0', args = '', ipam, config }: Caller = {},
+    { id = 'c1', host = 'a', machine = '', ifname = 'eth0', args = '', ipam, config }: Caller = {},
   ) => {
     const { status, body } = await site.api
       .post(`/cni/v1/${command}`)
-      .set({ 'CNI-Host': host, 'CNI-ContainerID': id, 'CNI-Ifname': ifname, 'CNI-Args': args })
+      .set({ 'CNI-Host': host, 'CNI-Machine': machine, 'CNI-ContainerID': id, 'CNI-Ifname': ifname, 'CNI-Args': args })
       .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan', ...ipam }, ...config });
     return status === 204 ? 'ok' : body;
   };
@@ -310,6 +311,18 @@ describe('the CNI routes', () => {
       '10.1.0.20/24',
     );
     assert.equal(await site.add({ id: 'z', args }), '10.1.0.30/24');
+  });
+
+  it('CNI GC spares the containers of another machine with the same name, unless the configuration names that host', async () => {
+    const site = await start();
+    for (const caller of [{ id: 'own', machine: '1' }, { id: 'twin', machine: '2' }, { id: 'older' }])
+      await site.add(caller);
+    const config = { 'cni.dev/valid-attachments': [] };
+
+    await site.call('GC', { machine: '1', config });
+    assert.deepEqual(await site.allocated(), ['10.1.0.3']);
+    await site.call('GC', { machine: '1', config, ipam: { host: 'a' } });
+    assert.deepEqual(await site.allocated(), []);
   });
 
   it('CNI GC releases the IPs of containers that are missing from valid-attachments, only for the calling host and configuration', async () => {

@@ -8,6 +8,8 @@ import type { Views } from '../../views/view.ts';
 import { macWishOf } from '../hook-calls.ts';
 import { choiceOf } from './call.ts';
 
+const MACHINE = /^[\da-f]{0,64}$/;
+
 /**
  * Adds the script's terms to the request of a hook. As in the short call, its MAC is only a wish.
  *
@@ -26,9 +28,15 @@ export function vmRunRequestOf(
     throw new PoolError('invalid_request', text, { field: 'IPPOOL_MAC' });
   }
 
+  const machine = form.get('machine') ?? '';
+  if (!MACHINE.test(machine)) {
+    throw new PoolError('invalid_request', 'machine is invalid: expected up to 64 hex digits', { field: 'machine' });
+  }
+  const marks = { machine: lifetime === 'run' && machine !== '' ? machine : null };
+
   return {
     ...request,
-    attributes: canStoreLifetimes ? { lifetime } : {},
+    attributes: canStoreLifetimes ? { lifetime, meta: { marks } } : {},
     start: undefined, // its lifetime says that the VM runs
     takesOver: choiceOf(form, 'take_over', ['true', 'false']) === 'true',
     wishes: { ip: undefined, mac },
