@@ -17,6 +17,8 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
     });
   };
 
+  if (session.has_no_tokens) return <NoTokensPage />;
+
   // Over plain HTTP, anyone on the network path could read the token, and the browser would not store the session cookie.
   if (!isSecureContext) {
     return (
@@ -28,12 +30,7 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
         <p>
           Start ippool with <code>--tls-cert</code> and <code>--tls-key</code>, or forward its port to your machine:
         </p>
-        <code class="block">
-          ssh -L 8080:localhost:{location.port || '80'} {location.hostname}
-        </code>
-        <p>
-          Then open <code>http://localhost:8080</code>.
-        </p>
+        <Tunnel />
       </main>
     );
   }
@@ -60,5 +57,34 @@ export function LoginPage({ session, onDone }: { readonly session: ConsoleSessio
         An admin creates a token with <code>ippool token create NAME --role operator</code>
       </p>
     </main>
+  );
+}
+
+function NoTokensPage() {
+  return (
+    <main class="login">
+      <h1>ippool</h1>
+      <p class="problem" role="alert">
+        This server has no tokens, so it serves only its own machine.
+      </p>
+      <p>Create a token on that machine, and reload this page:</p>
+      <code class="block">ippool token create admin --role admin</code>
+      <p>Hooks and other programs then need tokens too. To go on without them, forward the port to your machine:</p>
+      <Tunnel />
+    </main>
+  );
+}
+
+function Tunnel() {
+  const isTls = location.protocol === 'https:';
+  return (
+    <>
+      <code class="block">
+        ssh -L 8080:localhost:{location.port || (isTls ? '443' : '80')} {location.hostname}
+      </code>
+      <p>
+        Then open <code>{location.protocol}//localhost:8080</code>.
+      </p>
+    </>
   );
 }

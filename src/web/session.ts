@@ -19,6 +19,8 @@ export interface ConsoleSession {
   readonly key: string | null;
   /** Whether users can sign in through an OpenID Connect provider. */
   readonly has_provider: boolean;
+  /** Set if the service has no tokens, and does not take this browser for one on its own machine. */
+  readonly has_no_tokens?: true;
   readonly is_demo?: true;
   /** Set if the site has a provider, that is, a cloud or a hypervisor that ippool reads. Agents and lease files do not count. */
   readonly has_clouds?: true;

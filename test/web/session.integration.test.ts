@@ -179,6 +179,20 @@ describe('a session with a token', () => {
   });
 });
 
+it('a server without tokens tells a browser on another machine why it refuses, and asks for no token', async (t) => {
+  const server = await startServer({ args: ['--memory'] });
+  t.after(() => server.stop());
+  const page = await newTab(t, 'about:blank');
+  await page.setExtraHTTPHeaders({ 'X-Forwarded-For': '198.51.100.9' });
+  await page.goto(server.url);
+
+  const { shows, token } = loginPage(page);
+  await shows('serves only its own machine');
+  await page.getByText('ippool token create admin --role admin').waitFor();
+  assert.equal(await token.count(), 0);
+  await assertAccessible(page);
+});
+
 describe('a session with the provider of the site', () => {
   it("with single sign-on, the console takes the user's role from the identity provider, and also signs the user out there", async (t) => {
     const { url, issuer } = await startWithPeople(t, { alice: ['operator'] });

@@ -48,10 +48,12 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
 
   // The console sends this request first, so it is not an error if nobody is signed in.
   router.get('/login/session', async (ctx) => {
-    const caller = await callerOf(ctx).catch((error: unknown) => {
-      if (error instanceof PoolError && error.code === 'unauthorized') return undefined;
+    const outcome = await callerOf(ctx).catch((error: unknown) => {
+      if (error instanceof PoolError && error.code === 'unauthorized') return error;
       throw error;
     });
+    const caller = outcome instanceof PoolError ? undefined : outcome;
+    const hasNoTokens = outcome instanceof PoolError && outcome.details.reason === 'no_tokens';
 
     ctx.set('Cache-Control', 'no-store');
     respondJson(ctx, 200, {
@@ -60,6 +62,7 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
       ...(caller?.isApprover && { is_approver: true }),
       has_session: caller !== undefined && sessionOf(ctx.req) !== undefined,
       has_provider: provider !== undefined,
+      ...(hasNoTokens && { has_no_tokens: true }),
       ...(isDemo && { is_demo: true }),
       ...(caller && featuresInUse(site, caller)),
       ...(caller && tlsNeedsOf(ctx, tls)),
