@@ -9,6 +9,7 @@
  * No timer takes part, because the clock of a paused or saved guest stands still.
  */
 import type { KeptHold } from '../../../api/schemas/hosts.ts';
+import { competes } from './entries.ts';
 import {
   addressKeyOf,
   type Image,
@@ -46,7 +47,9 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const served = servedOf(after);
   // Compare MACs too, because a NIC may still use an address that has moved to another NIC of the same VM.
   const isRetired = (address: Remembered) => isPlugged(address) && !served.some((each) => isSameUse(address, each));
-  const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired) : [];
+  const marked = (address: Remembered) =>
+    isSecondOf(before, address) ? { ...address, isSecond: true as const } : address;
+  const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired).map(marked) : [];
   const inUse = mayBeLive(after) ? [...served, ...retired] : [];
   const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
   const lastRun = after.lastRun && merged(after.lastRun, isLive(after) ? inUse : []);
@@ -185,6 +188,11 @@ function recentOf(record: VmRecord): Remembered[] {
 
 function servedOf({ dhcp }: VmRecord): Remembered[] {
   return dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
+}
+
+/** DHCP gives a NIC only the first of its addresses of one family. */
+function isSecondOf({ dhcp }: VmRecord, address: Remembered): boolean {
+  return dhcp.some((entry) => isSameUse(entry, address) && dhcp.find((each) => competes(each, entry)) !== entry);
 }
 
 function addressesOf(images: readonly Image[]): Remembered[] {

@@ -14,6 +14,8 @@ export interface VrfAddress {
 /** An address that a guest may have in its memory. The MAC is unknown if this host has never served the address. */
 export interface Remembered extends VrfAddress {
   readonly mac?: string | undefined;
+  /** Whether DHCP gave the NIC another address. The guest has then configured this one itself, so a renewal does not remove it. */
+  readonly isSecond?: true;
 }
 
 /** A copy of a guest's memory, from which it can resume. */

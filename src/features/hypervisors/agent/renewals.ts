@@ -29,8 +29,8 @@ export class Renewals {
       if (!first.has(addressKeyOf(entry))) first.set(addressKeyOf(entry), expiry);
       return first.get(addressKeyOf(entry)) !== expiry;
     });
-    return retired.filter(({ vrf, ip, mac }) => {
-      if (mac === undefined && hasUnservedNic) return false;
+    return retired.filter(({ vrf, ip, mac, isSecond }) => {
+      if (isSecond || (mac === undefined && hasUnservedNic)) return false;
       const successors = dhcp.filter(
         (entry) => entry.vrf === vrf && entry.ip.includes(':') === ip.includes(':') && (mac ?? entry.mac) === entry.mac,
       );

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { withMemory } from '../../../../src/features/hypervisors/agent/memory.ts';
 import { newRecord, type VmRecord } from '../../../../src/features/hypervisors/agent/record.ts';
 import { Renewals } from '../../../../src/features/hypervisors/agent/renewals.ts';
 import { parseExpiries } from '../../../../src/features/hypervisors/dnsmasq/leases.ts';
@@ -47,6 +48,18 @@ describe('a retired address', () => {
     const twice = { ...record, dhcp: record.dhcp.map((entry) => ({ ...entry, mac: 'a' })) };
     assert.deepEqual(renewals.givenUp(twice, leases('1')), []);
     assert.deepEqual(renewals.givenUp(twice, leases('2')), [OLD]);
+  });
+
+  it("a renewal frees a NIC's released first address, but not its second one, which the guest has configured itself", () => {
+    const dhcp = ['10.0.1.0', '10.0.1.1'].map((ip) => ({ vrf: 'default', ip, mac: 'a', guarded: true }));
+    const before = { ...recordOf(), dhcp };
+    const freedIfKeeping = (kept: object) => {
+      const renewals = new Renewals();
+      const record = withMemory(before, { ...before, dhcp: [kept] }, true);
+      renewals.givenUp(record, leases('1', '1'));
+      return renewals.givenUp(record, leases('2', '2')).map(({ ip }) => ip);
+    };
+    assert.deepEqual(dhcp.map(freedIfKeeping), [[], ['10.0.1.0']]);
   });
 
   it('the agent reads lease expiry times from the lease files of both dnsmasq and libvirt', () => {
