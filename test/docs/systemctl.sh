@@ -23,9 +23,10 @@ is_active() {
   [ -e "$pidfile.exited" ] || { [ -e "$pidfile" ] && kill -0 "$(<"$pidfile")" 2>/dev/null; }
 }
 
-# Runs the command of a key, if the unit has one. With a leading -, it may fail.
+# Runs the first command of a key, if the unit has one. With a leading -, it may fail.
 run_key() {
   local line=${values[$1]-}
+  line=${line%%$'\n'*}
   [ -z "$line" ] || env "PATH=/usr/sbin:/usr/bin" sh -c "${line#-}" >>"$home/$unit.log" 2>&1 || [[ $line == -* ]]
 }
 

@@ -59,6 +59,20 @@ describe('the start of the units on a real host', { skip: missingRealHost() }, (
     await host.until('ippool status --check --ignore disk_space');
   });
 
+  it('the rules for DNS queries come back when a firewall removes all tables, and leave with dnsmasq', async () => {
+    const list = 'nft list table inet ippool-dns-br0';
+    const watchers = '$(pgrep --count --full "^nft monitor")';
+    await host.run('systemctl reload ippool-dnsmasq@br0');
+    for (const line of ['systemctl restart nftables', 'systemctl stop nftables', 'nft flush ruleset']) {
+      await host.until(`[ ${watchers} = 1 ]`);
+      await host.run(line);
+      await host.until(list);
+    }
+
+    await host.run(`systemctl stop ippool-dnsmasq@br0; [ ${watchers} = 0 ]; if ${list}; then false; fi
+      systemctl start ippool-dnsmasq@br0`);
+  });
+
   it('doctor quotes why dnsmasq cannot start', async () => {
     await host.run(
       `systemctl stop ippool-dnsmasq@br0; ${RIVAL}; ! systemctl start ippool-dnsmasq@br0; journalctl --sync`,
