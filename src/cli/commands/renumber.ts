@@ -181,7 +181,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
   {
     ...OF_NETWORK,
     words: 'renumber delete',
-    help: 'Delete a renumbering that has ended',
+    help: 'Delete an ended renumbering, and free what its abort reserved',
     flags: [VRF_FLAG],
     examples: ['renumber delete web'],
     run: async ({ input, out, client }) => {

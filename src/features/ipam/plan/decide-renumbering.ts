@@ -1,4 +1,5 @@
 import { PoolError } from '../../../base/errors.ts';
+import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import { decideUpdateNetwork } from '../../../core/pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
@@ -16,6 +17,9 @@ export interface RenumberingCommit {
 }
 
 export const NO_STEP = { events: [], also: [] } as const;
+
+/** The reason of the reservations that an abort leaves. It identifies them, so it must never change. */
+const ABORTED = 'From an aborted renumbering; the guest may already be using it';
 
 interface Start {
   readonly source: Network;
@@ -94,7 +98,10 @@ export function decideMoved(
   return decideChange(renumbering, { moved: renumbering.moved + count, ...end }, origin, events);
 }
 
-/** Releases the new addresses that correspond to the addresses in `old`. */
+/**
+ * Releases the new addresses that correspond to the addresses in `old`. A guest may have been configured without a confirmation, so each
+ * address stays reserved for its VM until the renumbering is deleted.
+ */
 export function decideUndo(
   pool: AddressSpace,
   renumbering: Renumbering,
@@ -105,8 +112,39 @@ export function decideUndo(
   const network = pool.find(renumbering.target);
   if (!network) return NO_STEP;
   const twins = old.flatMap((allocation) => findTwin(network, { network: source, allocation }) ?? []);
-  const events = twins.flatMap((allocation) => decideReleaseTwin({ network, allocation }, source, origin));
+  const events = twins.flatMap((allocation) => [
+    ...decideReleaseTwin({ network, allocation }, source, origin),
+    ...reserveUndone(renumbering, network, allocation, origin),
+  ]);
   return decideChange(renumbering, {}, origin, events);
+}
+
+function reserveUndone(
+  renumbering: Renumbering,
+  network: Network,
+  allocation: Allocation,
+  origin: Origin,
+): PoolEvent[] {
+  const { offset: first, last, vm_id, nic } = allocation;
+  const existing = [...network.reservationIndex.overlapping({ first, last })];
+  if (existing.some(({ kind }) => kind !== 'hold' && kind !== 'host')) return [];
+
+  const reservation = undoneIdOf(renumbering, network.ipAt(first));
+  const range = first === last ? network.ipAt(first) : `${network.ipAt(first)}-${network.ipAt(last)}`;
+  const facts = { network: network.id, ...network.vrfField, reservation, range, reason: ABORTED, vm_id, nic };
+  return [{ type: 'reservation_added', ...facts, ...origin }];
+}
+
+/** The ID tells the reservations of one renumbering from those of another with the same target. */
+function undoneIdOf({ source }: Renumbering, ip: string): string {
+  return newId('res', numbersFrom(`${source} ${ip}`));
+}
+
+/** Returns the IDs of the reservations that an abort has left in the target. */
+export function undoneIn(target: Network, renumbering: Renumbering): string[] {
+  return [...target.reservations.values()]
+    .filter(({ id, reason, first }) => reason === ABORTED && id === undoneIdOf(renumbering, target.ipAt(first)))
+    .map(({ id }) => id);
 }
 
 /** Finishes an abort. The source network becomes active again, unless an operator has set its status. */

@@ -9,9 +9,11 @@ import {
   refusePast,
   refuseRenumbering,
   type RenumberingCommit,
+  undoneIn,
 } from '../plan/decide-renumbering.ts';
 import { isRenumberingUnderWay, type RenumberingSet } from '../../../core/renumbering/events.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
+import { decideUnreserve } from '../../../core/pool/decide/reservation.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { spellingsOf } from '../../../core/pool/owner/normalize.ts';
@@ -25,6 +27,9 @@ import { allocationSlicesOf, requireTarget } from './renumbering-job.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Carved } from '../networks/carving.ts';
 import type { PlanningOptions } from './options.ts';
+
+/** The number of reservations that one commit removes. It must fit into one record of a cluster's log. */
+const FREED = 1000;
 
 interface Found {
   readonly renumbering: RenumberingSet;
@@ -171,16 +176,25 @@ export class Renumberings {
   }
 
   /**
-   * Removes a renumbering, so that requests for the old network are no longer forwarded to the new network.
+   * Removes a renumbering, so that requests for the old network are no longer forwarded to the new network. It also frees the
+   * addresses that an abort has reserved. That can take several commits; if one fails, the call can be repeated.
    *
    * @throws PoolError `renumbering_conflict` while the renumbering is in progress
    */
-  remove(scope: Scope, where: NetworkReference): Promise<void> {
-    return this.#commit(scope, (origin) => {
-      const { renumbering, source } = this.#resolve(scope, where);
+  async remove(scope: Scope, where: NetworkReference): Promise<void> {
+    let left = Infinity;
+    const decide = (origin: Origin): RenumberingCommit => {
+      const { renumbering, source, target } = this.#resolve(scope, where);
       if (isRenumberingUnderWay(renumbering)) refuseRenumbering(this.#options.renumberings, [source.id]);
-      return { events: [], also: [{ type: 'renumbering_removed', source: source.id, ...origin }] };
-    });
+
+      const undone = target ? undoneIn(target, renumbering) : [];
+      const events = undone
+        .splice(0, FREED)
+        .flatMap((id) => (target ? decideUnreserve(target, id, 'removed', origin) : []));
+      left = undone.length;
+      return { events, also: left > 0 ? [] : [{ type: 'renumbering_removed', source: source.id, ...origin }] };
+    };
+    while (left > 0) await this.#commit(scope, decide);
   }
 
   async #change(scope: Scope, where: NetworkReference, decide: (found: Found, origin: Origin) => RenumberingCommit) {

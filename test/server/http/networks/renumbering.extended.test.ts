@@ -113,6 +113,27 @@ describe('a renumbering', () => {
     assert.deepEqual([await hook('vm-1'), await hook('vm-3')], ['10.2.0.2', '10.1.0.4']);
   });
 
+  it('after an abort, no other VM gets a new address that a guest may be using, until the renumbering is deleted', async () => {
+    const { begin, post, get, remove, work, ipsOf } = await start();
+    const abort = () => post(`${PATH}/abort`).then(() => work());
+    const take = () => post('/allocations', { network: 'new', vm_id: 'other', ip: '10.2.0.2' });
+    await post('/networks/new/reservations', { range: '10.2.0.50', vm_id: 'vm-2', reason: 'chosen' });
+    await begin();
+    await abort();
+    assert.equal((await take()).status, 409);
+
+    await begin();
+    assert.deepEqual(await ipsOf('vm-1'), ['10.1.0.2', '10.2.0.2']);
+    await abort();
+    await remove(PATH);
+    assert.equal((await take()).status, 201);
+    const left = (await get<{ reason: string }[]>('/networks/new/reservations')).body;
+    assert.deepEqual(
+      left.map(({ reason }) => reason),
+      ['chosen'],
+    );
+  });
+
   it('a renumbering is refused if the target network is unsuitable, such as one of a different address family or one in another renumbering', async () => {
     const { add, give, begin, post, remove } = await start();
     await add('fd00::/64', { name: 'six' });
