@@ -33,6 +33,8 @@ etcd:
   # insecure: false
   image: quay.io/coreos/etcd:v3.5.33
   initialState: new # `existing` while a member is replaced
+  # The most that the data and the history may take. Keep the volume twice as large, for defragmentation.
+  # quotaGiB: 4
   volume:
     size: 10Gi
     storageClass: ''

@@ -107,6 +107,11 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.ok(args.includes('--compact-bytes=33554432'), args.join(' '));
   });
 
+  it("etcd.quotaGiB raises the quota of the chart's etcd", async () => {
+    const objects = await objectsOf('cluster', 'etcd.quotaGiB=8');
+    assert.match(JSON.stringify(objects), /"--quota-backend-bytes=8589934592"/);
+  });
+
   it('a change of etcd.initialState reaches a ConfigMap, and restarts no pod', async () => {
     const before = manifests.find(({ name }) => name === 'cluster')!.objects;
     const after = await objectsOf('cluster', 'etcd.initialState=existing,etcd.tls=ippool-etcd-tls');

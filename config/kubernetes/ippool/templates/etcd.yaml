@@ -70,7 +70,7 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381
             - --auto-compaction-mode=periodic
             - --auto-compaction-retention=5m
-            - --quota-backend-bytes=4294967296
+            - --quota-backend-bytes={{ mul (.Values.etcd.quotaGiB | default 4) 1073741824 }}
             - --log-level=warn
             {{- if $secret }}
             {{- range list "" "peer-" }}
