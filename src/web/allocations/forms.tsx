@@ -113,7 +113,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
                     ends <LocalTime at={expires_at} hasDay />
                   </>
                 )}
-                {limited_ttl !== undefined && `: its pool permits ${durationOf(limited_ttl)}`}
+                {limited_ttl !== undefined && `: its pool permits ${formatRoughDuration(limited_ttl)}`}
               </>
             );
           }}
