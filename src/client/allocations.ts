@@ -47,8 +47,6 @@ export interface AllocationFilter {
   readonly platform?: string | undefined;
   readonly tier?: string | undefined;
   readonly region?: string | undefined;
-  /** A substring of a text of the allocation, such as its VM ID, host name, MAC, description, or a tag. */
-  readonly q?: string | undefined;
   /** As in the console: part of a text, an address or its beginning, or a CIDR. */
   readonly search?: string | undefined;
   /** Only leases that expire within this many seconds. */

@@ -26,8 +26,6 @@ interface VmFilter {
   /** A host name, an alias, a full DNS name, or the name in the hypervisor. */
   readonly name?: string | undefined;
   readonly vrf?: string | undefined;
-  /** An address, or a part of an ID, a host name, a MAC, or another text. */
-  readonly q?: string | undefined;
   /** As in the console: part of a text, an address or its beginning, or a CIDR. */
   readonly search?: string | undefined;
   /** `name` or `host`, with a `-` before it for descending order. */

@@ -42,7 +42,7 @@ describe('the names of a VM', () => {
       assert.match(await run('why', name), /^VM vm1:/m, name);
       assert.match(await run('vm', 'show', name), /^VM vm1:/, name);
       assert.deepEqual((await run('search', name)).match(/10\.9\.0\.[2-6]\b/g), ['10.9.0.2'], name);
-      assert.equal((await admin.vms.page({ q: name }, { limit: 9 })).rows.length, 1, name);
+      assert.equal((await admin.vms.page({ search: name }, { limit: 9 })).rows.length, 1, name);
     }
     await admin.vms.update('vm2', { aliases: ['shop'] });
     assert.match(await run('why', 'shop.vm.test'), /several VMs \(vm1, vm2\)/);

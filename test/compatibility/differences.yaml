@@ -19,3 +19,12 @@
 
 'The types `BulkAnswer`, `ReconcileAnswer`, and `ImportAnswer` are gone':
   - (client|library) > .*(Bulk|Reconcile|Import)Answer is gone
+
+'A renewal or a reservation with `ttl_hours` gets 400':
+  - POST /api/v1/(allocations/\{id\}/renew|networks/\{network\}/reservations) > .*\bttl_hours is gone
+
+'The lists of allocations, VMs, and networks no longer take `q`':
+  - GET /api/v1/(allocations|vms|networks) > .*\bq is gone
+
+'`reservation add --description` is gone':
+  - commands > reservation add > flags > --description is --reason is gone

@@ -23,21 +23,7 @@ import {
   PLACEMENT_PARAMETERS,
   SEARCH_QUERY,
 } from './operation.ts';
-import {
-  CIDR,
-  FLAG,
-  header,
-  ID_TEXT,
-  integer,
-  MAC,
-  NAME,
-  oneOf,
-  path,
-  query,
-  SEARCH_TEXT,
-  TEXT,
-  VRF,
-} from './parameter.ts';
+import { CIDR, FLAG, header, ID_TEXT, integer, MAC, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
 
 const id = path('id', 'the id of the allocation', TEXT);
 const key = header(
@@ -70,11 +56,6 @@ export const ALLOCATION_OPERATIONS = {
         query('lifetime', 'only allocations with this lifetime', oneOf('run', 'kept')),
         query('mac', 'only allocations with this MAC address', MAC),
         query('tag', 'only allocations with this tag', NAME),
-        query(
-          'q',
-          'only allocations with this text in the VM ID, NIC, MAC, host name, description, a tag, or a label',
-          SEARCH_TEXT,
-        ),
         SEARCH_QUERY,
         query('expires_within', 'only leases that expire within this many seconds', integer(1, 315_360_000)),
         query('missing', 'true: only allocations of VMs that were missing from the last list of live VMs', FLAG),

@@ -55,7 +55,6 @@ export const NETWORK_OPERATIONS = {
         query('vlan', 'only networks with this VLAN', integer(1, 4094)),
         query('ids', 'only networks with these IDs, separated by commas', NAME),
         query('kind', 'only networks, or only containers', oneOf('network', 'container')),
-        query('q', 'only networks with all of these words in the CIDR, name, VRF, description, or tags', NAME),
         SEARCH_QUERY,
         query('has_room', 'omit networks in which a new VM would find no address', FLAG),
         query('collapsed', 'with tree: the IDs of containers whose contents are omitted, separated by commas', TEXT),

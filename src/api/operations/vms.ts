@@ -24,7 +24,6 @@ import {
   type ParameterType,
   path,
   query,
-  SEARCH_TEXT,
   TEXT,
   VM_ID_PARAMETER,
   VRF,
@@ -60,7 +59,6 @@ export const VM_OPERATIONS = {
           'only VMs with this host name, alias, or full DNS name, or with this name in their hypervisor',
           NAME,
         ),
-        query('q', 'only VMs with this address, or with this text in their ID, host name, MAC, or host', SEARCH_TEXT),
         SEARCH_QUERY,
         query(
           'sort',

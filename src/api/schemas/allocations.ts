@@ -43,11 +43,6 @@ const GoTtlHours = Type.Number({
   maximum: 87_600,
   description: 'a number of hours greater than 0 and at most 87600',
 });
-export const TtlHours = Type.Number({
-  exclusiveMinimum: 0,
-  maximum: 87_600,
-  description: 'a number of hours greater than 0 and at most 87600',
-});
 
 /** A count is at most {@link COUNT_LIMIT}. The exception is a prefix sent back from a response, whose count may be a string of digits. */
 const RequestedCount = Type.Union([Type.Integer({ minimum: 0 }), Type.String({ pattern: '^[1-9]\\d{15,38}$' })]);
@@ -210,7 +205,7 @@ export const AllocationChange = Type.Object(
 export type AllocationChange = Static<typeof AllocationChange>;
 
 export const RenewRequest = Type.Object(
-  { ttl: Type.Optional(nullable(Ttl)), ttl_hours: Type.Optional(nullable(TtlHours)) },
+  { ttl: Type.Optional(nullable(Ttl)) },
   { description: 'a JSON object such as {"ttl":3600}, or no body to renew for the previous duration' },
 );
 export type RenewRequest = Static<typeof RenewRequest>;

@@ -1,6 +1,5 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { TtlHours } from './allocations.ts';
 import { METADATA, REQUESTED_METADATA } from './metadata.ts';
 import { Nic, Text, Time } from './networks.ts';
 import { nullable, VmId } from '../schema.ts';
@@ -41,7 +40,6 @@ export const ReservationRequest = Type.Object(
       nullable(Type.String({ maxLength: 40, description: 'a future RFC 3339 time with an offset, or a future date' })),
     ),
     ttl: Type.Optional(Seconds),
-    ttl_hours: Type.Optional(TtlHours),
     ...ALIASES,
   },
   { description: 'a JSON object such as {"range":"10.1.0.10-10.1.0.20","reason":"printers"}' },

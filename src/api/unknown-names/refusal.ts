@@ -34,6 +34,7 @@ const SYNONYMS: Readonly<Record<string, RegExp>> = {
   dns_servers: /^(?:dns|name_?servers?)$/i,
   nic: /^(?:interface|iface)$/i,
   grace_seconds: /^grace/i,
+  search: /^(?:q|query)$/i,
 };
 
 export function unknownName(id: string, operation: Operation, unknown: UnknownName): PoolError {
@@ -49,6 +50,10 @@ export function unknownName(id: string, operation: Operation, unknown: UnknownNa
   if (elsewhere.all.includes(name)) {
     return refusal(`is in the wrong place: write ${name} in the ${otherPlace}, not in the ${place}`);
   }
+
+  // A mere suggestion of `ttl` would turn a number of hours into as many seconds.
+  if (name === 'ttl_hours' && known.all.includes('ttl'))
+    return refusal('is unknown in this call: send ttl, in seconds');
 
   const near = nearest(name, known, present);
   if (near !== undefined) return misspelled(path, near);

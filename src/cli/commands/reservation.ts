@@ -49,7 +49,7 @@ export const reservationAdd: Command = {
   flags: [
     { ...NETWORK_FLAG, help: 'Network (default: the one that contains the range)' },
     VRF_FLAG,
-    { name: 'reason', short: 'd', alias: 'description', kind: 'text', help: 'Reason for the reservation' },
+    { name: 'reason', short: 'd', kind: 'text', help: 'Reason for the reservation' },
     { name: 'owner', kind: 'text', help: 'Responsible person or team' },
     { name: 'vm', kind: 'text', help: 'VM that gets an address from the range' },
     { name: 'nic', kind: 'text', help: 'With --vm: only for this NIC (default: any)' },

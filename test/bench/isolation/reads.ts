@@ -106,7 +106,6 @@ export function readsOf(part: Part): Samples {
       'deleted=true',
       'tree=true',
       'tree=true&stats=true&free_ranges=true',
-      'tree=true&q=none',
       'tree=true&search=none',
       'tree=true&stats=true&sort=-allocated_ips',
     ),
@@ -133,7 +132,14 @@ export function readsOf(part: Part): Samples {
     'GET /api/v1/plans/{plan}': [{ fixture: plan }],
     'GET /api/v1/search': queries('q=vm-8', 'q=none', 'q=64.0.0.0/4', 'q=52:54:00:ff:ff:ff', 'q=64.1.'),
     'GET /api/v1/allocations': [
-      ...queries(PAGE, 'vm_id=none', 'q=none', 'mac=52:54:00:ff:ff:ff', 'expires_within=60', 'status=all&vm_id=none'),
+      ...queries(
+        PAGE,
+        'vm_id=none',
+        'search=none',
+        'mac=52:54:00:ff:ff:ff',
+        'expires_within=60',
+        'status=all&vm_id=none',
+      ),
       ...queries(...SEARCHES.map((search) => `${search}&${PAGE}`)),
       { name: 'as lines', query: `limit=${part(200_000)}`, accept: LINES },
     ],

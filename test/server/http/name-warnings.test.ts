@@ -115,7 +115,7 @@ describe('warnings about names', () => {
     assert.match(warningIn(added), /fd00:1::2 lacks the aliases and ptr of a/);
     assert.equal(await warningFor({ network: 'wan', vm_id: 'a', nic: 'x', hostname: 'backup' }), '');
     await patch('/vms/a', { aliases: ['www'] });
-    assert.equal((await get('/allocations?q=www')).body.length, 2);
+    assert.equal((await get('/allocations?search=www')).body.length, 2);
   });
 
   it("declaring a VM with a DNS alias causes no warning if at least one of the VM's networks has a DNS domain", async () => {

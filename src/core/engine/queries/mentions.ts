@@ -38,7 +38,7 @@ function namesVlan(folded: string, vlan: number | undefined): boolean {
 }
 
 /** Whether the name, the description, or a tag contains a text. @param folded the text in lower case */
-export function isDescribedBy({ settings: { name, description, tags } }: Block, folded: string): boolean {
+function isDescribedBy({ settings: { name, description, tags } }: Block, folded: string): boolean {
   if (name?.toLowerCase().includes(folded) === true) return true;
   if (description?.toLowerCase().includes(folded) === true) return true;
   return tags?.some((tag) => tag.toLowerCase().includes(folded)) ?? false;

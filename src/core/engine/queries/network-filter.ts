@@ -1,10 +1,9 @@
-import { formatCidr } from '../../../base/net/cidr.ts';
 import { type AddressFilter, cidrRangeOf, isPlaced } from '../../../base/net/placement.ts';
-import { findsRange, isAddressSearch, readCidr, type SearchTerms } from '../../../base/net/search-text.ts';
+import { findsRange, isAddressSearch, type SearchTerms } from '../../../base/net/search-text.ts';
 import { hasMetadata, isNarrowing, type Metadata, type MetadataQuery } from '../../pool/network/metadata.ts';
 import { networkStatusOf } from '../../pool/network/network-status.ts';
 import type { Block } from '../../pool/tree/tree.ts';
-import { isDescribedBy, mentionsBlock } from './mentions.ts';
+import { mentionsBlock } from './mentions.ts';
 
 /** Selects by the metadata of a network. */
 export interface MetadataFilter extends MetadataQuery {
@@ -18,8 +17,6 @@ export interface MetadataFilter extends MetadataQuery {
 
 /** Selects the networks and containers that match every field of the filter. */
 export interface NetworkFilter extends AddressFilter, MetadataFilter {
-  /** Search words. Each word must occur in the CIDR, the name, the VRF, the description, or a tag. */
-  readonly q?: string | undefined;
   readonly search?: SearchTerms | undefined;
   /** A comma-separated list of IDs, any of which matches. */
   readonly ids?: string | undefined;
@@ -37,11 +34,6 @@ export function matcherOf(filter: NetworkFilter): (block: Block) => boolean {
   if (ids.size > 0) tests.push(({ id }) => ids.has(id));
   if (kind !== undefined) tests.push((block) => block.kind === kind);
   if (status !== undefined) tests.push(({ settings }) => networkStatusOf(settings) === status);
-  for (const word of filter.q?.toLowerCase().split(/\s+/) ?? []) {
-    const cidr = readCidr(word)?.cidr;
-    const cidrText = cidr && formatCidr(cidr);
-    tests.push((block) => block.cidrText === cidrText || hasWord(block, word));
-  }
   if (search) tests.push(searchTest(search));
   if (isNarrowing(filter) || filter.region !== undefined || EXACT.some((name) => filter[name] !== undefined)) {
     const hasWantedMetadata = metadataMatcherOf(filter);
@@ -75,8 +67,4 @@ function searchTest(search: SearchTerms): (block: Block) => boolean {
     mentionsBlock(block, word);
 
   return (block) => findsRange(search, cidrRangeOf(block.cidr)) || (words?.every((word) => isIn(block, word)) ?? false);
-}
-
-function hasWord(block: Block, word: string): boolean {
-  return block.cidrText.includes(word) || block.vrf.toLowerCase().includes(word) || isDescribedBy(block, word);
 }

@@ -1,19 +1,15 @@
-import { parseAddress } from '../../../base/net/address.ts';
-import { parseRange } from '../../../base/net/range.ts';
-import { readMac, type SearchTerms } from '../../../base/net/search-text.ts';
+import type { SearchTerms } from '../../../base/net/search-text.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
 import { canonicalHost, isSameHost } from '../../../core/pool/owner/normalize.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { formatListPosition } from '../../../core/allocations/list-position.ts';
-import { isPlacedIn } from '../../../core/allocations/list-span.ts';
 import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { findsAllocation } from '../../../core/engine/queries/allocation-search.ts';
-import { isKnownAs, mayBeOtherName, stemOf, storedNamesFor } from '../../../core/engine/queries/known-names.ts';
-import { mentions } from '../../../core/engine/queries/mentions.ts';
+import { isKnownAs, stemOf, storedNamesFor } from '../../../core/engine/queries/known-names.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import {
   formatSortKey,
@@ -40,8 +36,6 @@ interface VmFilter {
   readonly hostname?: string | undefined;
   /** A DNS name of the VM, or its name in a hypervisor; see {@link isKnownAs}. */
   readonly name?: string | undefined;
-  /** An address, a name as in `name`, or a substring of any text field of an allocation. */
-  readonly text?: string | undefined;
   readonly search?: SearchTerms | undefined;
   /** Only VMs after this position. */
   readonly after?: string | undefined;
@@ -131,7 +125,7 @@ export class VmDirectory {
    */
   async *sorted(scope: Scope, filter: Omit<VmFilter, 'after'>, order: VmOrder): AsyncGenerator<ListedVm[]> {
     const { sort, limit = Infinity } = order;
-    const isSearch = (filter.search ?? filter.text ?? filter.name ?? filter.hostname) !== undefined;
+    const isSearch = (filter.search ?? filter.name ?? filter.hostname) !== undefined;
     const slices =
       isSearch || limit >= WINDOW_SIZE || scope.join
         ? sortList(() => this.#keyed(scope, filter, sort, (match) => match), directionOf(sort), order)
@@ -217,28 +211,19 @@ export class VmDirectory {
   }
 
   /** Yields each matching VM once, at its first matching address. */
-  async *#matching(scope: Scope, { name, text: typed, ...filter }: VmFilter): AsyncGenerator<Match[]> {
+  async *#matching(scope: Scope, { name, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, host, hostname, search } = filter;
     const named = await this.#namedNetwork(scope, filter);
-    const containing = typed !== undefined && parseAddress(typed) ? parseRange(typed) : undefined;
-    const text = typed === undefined || containing ? undefined : (readMac(typed) ?? typed).toLowerCase();
-    const otherName = text !== undefined && mayBeOtherName(text) ? text : undefined;
-    const sought = name ?? otherName;
-    const mentioned = sought === undefined ? text : stemOf(sought);
     const names = name === undefined ? undefined : storedNamesFor(name, this.#visibility.ordered(scope, vrf));
 
     const matches = ({ network, allocation }: LocatedAllocation) =>
       isAt({ network, allocation }, named, host) &&
       (hostname === undefined || isSameHost(allocation.attributes.hostname, hostname)) &&
       (name === undefined || isKnownAs({ network, allocation }, name)) &&
-      (text === undefined ||
-        mentions(allocation, text) ||
-        (otherName !== undefined && isKnownAs({ network, allocation }, otherName))) &&
-      (!search || findsAllocation(search, { network, allocation })) &&
-      (!containing || isPlacedIn(network, allocation, { containing }));
+      (!search || findsAllocation(search, { network, allocation }));
 
     const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one
-    for await (const slice of this.#listing.list(scope, { ...filter, text: mentioned, names, containing })) {
+    for await (const slice of this.#listing.list(scope, { ...filter, text: name && stemOf(name), names })) {
       yield slice.filter(matches).flatMap((located) => {
         const vmId = located.allocation.vm_id;
         if (vmId === '' || large.has(vmId)) return [];

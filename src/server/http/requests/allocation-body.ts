@@ -254,7 +254,7 @@ interface Durations {
 }
 
 /** The duration of a lease in seconds. go-ipam sends 0 for an absent value. */
-export function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
+function ttlOf({ ttl: ownTtl, ttl_hours, lease_time }: Durations): number | undefined {
   const ttl = ownTtl ?? lease_time;
   const fromHours = ttl_hours ? wholeSeconds(ttl_hours * HOUR_SECONDS) : undefined;
   const seconds = ttl === 0 ? undefined : (ttl ?? undefined);

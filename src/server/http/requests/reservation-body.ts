@@ -4,12 +4,11 @@ import { PoolError } from '../../../base/errors.ts';
 import { RANGE_RULE } from '../../../base/net/range.ts';
 import { isFromSetup } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { NewReservation } from '../../../core/allocations/reservations.ts';
-import { ttlOf } from './allocation-body.ts';
 
 /** Converts the body that describes a new reservation, also with other products' field names. @throws PoolError `invalid_request` */
 export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const field = (['range', 'ip_address', 'cidr_or_ip'] as const).find((name) => body[name] !== undefined) ?? 'range';
-  const { [field]: range, nic, expires_at, reservation_time, ttl, ttl_hours, priority = 0 } = body;
+  const { [field]: range, nic, expires_at, reservation_time, ttl, priority = 0 } = body;
   if (range === undefined) throw missing('range', `specify ${RANGE_RULE}`);
 
   // `ip_address` comes from another product's API, in which the reason is optional.
@@ -19,11 +18,7 @@ export function reservationRequestOf(body: ReservationRequest): NewReservation {
   const vm_id = body.vm_id ?? body.reserved_for;
   if (nic && !vm_id) throw missing('vm_id', 'nic requires it');
 
-  const seconds = ttlOf({
-    ...(ttl === undefined ? {} : { ttl }),
-    ...(ttl_hours === undefined ? {} : { ttl_hours }),
-    ...(reservation_time === undefined ? {} : { lease_time: reservation_time }),
-  });
+  const seconds = ttl ?? reservation_time;
   if (seconds !== undefined && expires_at) throw invalid('expires_at', 'it cannot be combined with a duration');
 
   return {

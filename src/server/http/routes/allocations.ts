@@ -31,7 +31,6 @@ import {
   metadataOf,
   parseMacField,
   selectedRequestOf,
-  ttlOf,
   withItemChanges,
 } from '../requests/allocation-body.ts';
 import { BulkBody } from '../views/bulk-response.ts';
@@ -275,7 +274,7 @@ export function allocationHandlers(
     },
 
     'POST /api/v1/allocations/{id}/renew': async (ctx, { params, query, body }) => {
-      const ttl = body && ttlOf(body);
+      const ttl = body?.ttl ?? undefined;
       const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl);
       const limited = limitedTtl({ ttl }, renewed.allocation);
       respondJson(ctx, 200, view.allocation({ ...renewed, limitedTtl: limited }));
@@ -312,15 +311,15 @@ function filterOf(query: ListQuery): ListFilter {
 
 /** Returns the filters that work only for current allocations. For example, the history does not record a network's past metadata. */
 function currentFilterOf(query: ListQuery): ListFilter {
-  const { account, platform, tier, region, q, search, expires_within: expiresWithin, missing: isMissing } = query;
+  const { account, platform, tier, region, search, expires_within: expiresWithin, missing: isMissing } = query;
   const networks =
     (account ?? platform ?? tier ?? region) === undefined ? undefined : { account, platform, tier, region };
-  if ((networks ?? q ?? search ?? expiresWithin) === undefined && isMissing !== true) return {};
+  if ((networks ?? search ?? expiresWithin) === undefined && isMissing !== true) return {};
   if ([...statusesOf(query)].every((status) => status === 'allocated')) {
-    return { networks, text: q?.toLowerCase(), search, expiresWithin, isMissing };
+    return { networks, search, expiresWithin, isMissing };
   }
   const text =
-    'status is invalid: it must be allocated to filter by account, platform, tier, region, q, search, expires_within, or missing';
+    'status is invalid: it must be allocated to filter by account, platform, tier, region, search, expires_within, or missing';
   throw new PoolError('invalid_request', text, { field: 'status' });
 }
 

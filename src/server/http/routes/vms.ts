@@ -60,9 +60,8 @@ export function vmHandlers(
   };
 
   return {
-    'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, q, ...rest } }) => {
+    'GET /api/v1/vms': async (ctx, { query: { cursor, limit, sort, ...filter } }) => {
       const scope = scopeOf(ctx);
-      const filter = { ...rest, text: q };
       const isInConflict = conflictTestOf(
         await hostLists.conflicts(scope, undefined, Infinity),
         await drifts.providerConflicts(scope),

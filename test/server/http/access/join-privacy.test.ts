@@ -64,10 +64,17 @@ describe('a join secret in a network that another host serves', () => {
 
   it("a hypervisor that is joining can look up another host's VM only by giving both the VM's ID and its MAC", async (t) => {
     const { list } = await start(t);
-    for (const query of [`vm_id=${UUID}`, 'vm_id_prefix=0', `mac=${MAC}`, 'hostname=payroll', 'q=pay', 'host=hv1']) {
+    for (const query of [
+      `vm_id=${UUID}`,
+      'vm_id_prefix=0',
+      `mac=${MAC}`,
+      'hostname=payroll',
+      'search=pay',
+      'host=hv1',
+    ]) {
       assert.deepEqual(await list(query), [], query);
     }
-    assert.deepEqual(await list(`vm_id=${UUID}&mac=${MAC}&q=pay`), []);
+    assert.deepEqual(await list(`vm_id=${UUID}&mac=${MAC}&search=pay`), []);
     const [{ ip: address, vm_id, mac, host, hostname }] = await list(`vm_id=${UUID}&mac=${MAC}`);
     assert.deepEqual([address, vm_id, mac, host, hostname], [ip(100), UUID, MAC, 'hv1', '']);
   });

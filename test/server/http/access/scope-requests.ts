@@ -96,7 +96,7 @@ export const SCOPED_REQUESTS: Table = {
   'GET /api/v1/networks': ({ networks }) => [
     at('/networks', { tree: 'true', ids: networks.join() }),
     ...lists('/networks', { tree: ['true'], stats: ['true'], deleted: ['true'] }),
-    at('/networks', { tree: 'true', stats: 'true', sort: '-allocated_ips', q: '10.', has_room: 'true' }),
+    at('/networks', { tree: 'true', stats: 'true', sort: '-allocated_ips', search: '10.', has_room: 'true' }),
     at('/networks', { tree: 'true', free_ranges: 'true' }),
   ],
   'POST /api/v1/networks': () => [
@@ -302,7 +302,7 @@ export const SCOPED_REQUESTS: Table = {
       network: networks,
       hostname: ['host-web'],
       name: ['host_web'],
-      q: ['web'],
+      search: ['web'],
       sort: ['name'],
       limit: ['1'],
     }),

@@ -177,14 +177,13 @@ describe('POST /api/v1/allocations/{id}/replace-address', () => {
 });
 
 describe('POST /api/v1/allocations/{id}/renew', () => {
-  it("renewing a lease sets its expiry from ttl or ttl_hours, or from the lease's previous duration if the request has neither", async () => {
+  it("renewing a lease sets its expiry from ttl, or from the lease's previous duration if the request has none", async () => {
     const { give, post, pass } = await start();
     const held = await give({ network: 'default', vm_id: 'l', ttl: 60 });
     const path = `/allocations/${held.id}/renew`;
     pass(50_000);
     assert.equal((await post(path)).body.expires_at, later(110));
     assert.equal((await post(path, { ttl: 100 })).body.expires_at, later(150));
-    assert.equal((await post(path, { ttl_hours: 0.5 })).body.expires_at, later(50 + 1800));
     assert.equal((await post(path, { ttl: 1 })).body.expires_at, later(51));
     pass(1000);
     assertError(await post(path, { ttl: 60 }), 404, 'allocation_not_found');

@@ -31,10 +31,10 @@ describe('GET /api/v1/allocations', () => {
     await give({ network: 'ten', vm_id: 'soon', ip: '10.1.0.20', ttl: 60 });
     await give({ network: 'ten', vm_id: 'later', ip: '10.1.0.21', ttl: 61 });
     await post('/reconcile', { live: ['web-1', 'db-1', 'soon', 'later'] });
-    assert.deepEqual(await ips('?q=ROD'), ['172.16.0.3', 'fd00:1::1']);
+    assert.deepEqual(await ips('?search=ROD'), ['172.16.0.3', 'fd00:1::1']);
     assert.deepEqual(await ips('?expires_within=60'), ['10.1.0.20']);
     assert.deepEqual(await ips('?missing'), ['172.16.0.3']);
-    for (const filter of ['q=web', 'expires_within=60', 'missing']) {
+    for (const filter of ['search=web', 'expires_within=60', 'missing']) {
       assert.equal((await get(`/allocations?all&${filter}`)).status, 400);
     }
   });

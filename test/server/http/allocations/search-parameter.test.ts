@@ -61,12 +61,11 @@ describe('the parameter search', () => {
   it("the beginning of an address finds no network by the middle of the network's CIDR", async (t) => {
     const { admin } = await start(t);
     await admin.networks.add({ name: 'c', cidr: '10.210.1.0/24' });
-    const namesOf = async (filter: { search?: string; q?: string }) =>
+    const namesOf = async (filter: { search: string }) =>
       (await admin.networks.page(filter)).rows.map(({ name }) => name).join(' ');
 
     assert.equal(await namesOf({ search: '10.1.' }), 'a');
     assert.equal(await namesOf({ search: '210' }), 'c');
-    assert.equal(await namesOf({ q: '10.1.' }), 'a c');
   });
 
   it('a search finds a network by the whole number of its VLAN', async (t) => {
@@ -95,10 +94,10 @@ describe('the parameter search', () => {
     }
   });
 
-  it('q still selects no allocation or VM by a partial address or a CIDR', async (t) => {
+  it('the lists of allocations, VMs, and networks refuse q, and suggest search', async (t) => {
     const { admin } = await start(t);
-    for (const q of ['10.1.2.', '10.1.0.0/22']) {
-      assert.deepEqual([await take(admin.allocations.list({ q })), await take(admin.vms.list({ q }))], [[], []]);
+    for (const list of [admin.allocations, admin.vms, admin.networks]) {
+      await assert.rejects(list.page({ q: 'db' }, {}), { message: /q is unknown: did you mean search\?/ });
     }
   });
 

@@ -22,7 +22,7 @@ describe('the filters of networks', () => {
   });
 
   for (const [query, expected] of Object.entries({
-    'q=RACK%20blue': 'rack-10',
+    'search=RACK%20blue': 'rack-10',
     'kind=container': 'outer inner',
     'region=eu,ap': 'rack-10 spare',
     'tier=prd': 'rack-10',

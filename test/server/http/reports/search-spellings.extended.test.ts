@@ -40,7 +40,7 @@ describe('a search', () => {
     }
     assert.deepEqual(wrong, []);
     for (const text of ['10.27.0.23/24', 'FD00:000A::/48']) {
-      assert.equal((await get<object[]>(`/networks?q=${encodeURIComponent(text)}`)).body.length, 1, text);
+      assert.equal((await get<object[]>(`/networks?search=${encodeURIComponent(text)}`)).body.length, 1, text);
     }
   });
 });

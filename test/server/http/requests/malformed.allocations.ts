@@ -103,7 +103,7 @@ export const ALLOCATIONS: readonly Row[] = [
   ['a change to bad tags', change('{"tags":[null]}'), 400, 'invalid_request', 'tags'],
   ['a renewal of a bad time', renew('{"ttl":-5}'), 400, 'invalid_request', 'ttl'],
   ['a renewal by text', renew('{"ttl":"60"}'), 400, 'invalid_request', 'ttl'],
-  ['a renewal by two times', renew('{"ttl":60,"ttl_hours":2}'), 400, 'invalid_request', 'ttl'],
+  ['a renewal in hours', renew('{"ttl_hours":2}'), 400, 'invalid_request', 'ttl_hours'],
   ['a renewal by a number', renew('60'), 400, 'invalid_json', 'body'],
   ['a release by GET', call('GET', `/api/v1/allocations/${HELD}/release`), 405, 'method_not_allowed'],
   ['a release by DELETE', call('DELETE', `/api/v1/allocations/${HELD}`), 405, 'method_not_allowed'],

@@ -344,12 +344,11 @@ describe("DotMac's names", () => {
       { range: '172.16.0.9', vm_id: 'vm-1', reason: 'router (priority 5)', expires_at: '2026-01-02T04:04:05.678Z' },
     );
     const ours = { range: '172.16.0.10', reason: 'a' };
-    const hours = await reserve({ ...ours, ttl_hours: 1 }).expect(201);
-    assert.equal((hours.body as { expires_at: string }).expires_at, '2026-01-02T04:04:05.678Z');
+    const hours = await reserve({ ...ours, ttl_hours: 1 }).expect(400);
+    assert.equal((hours.body as { error: string }).error, 'ttl_hours is unknown in this call: send ttl, in seconds');
     for (const [name, value] of Object.entries({
       reservation_time: 0,
       ttl: 0,
-      ttl_hours: 0,
       priority: 101,
       tags: ['a'],
       reserved_resource_id: 'a',

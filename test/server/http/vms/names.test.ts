@@ -14,7 +14,7 @@ describe('the aliases and the PTR name of a VM', () => {
     assert.deepEqual(namesIn(await declare('web', [nic('eth0')], { hostname: 'other' })), NAMES);
     const nics = [nic('eth1', { networks: ['wan', 'lan6'] })];
     await declare('web', nics);
-    assert.deepEqual((await get('/allocations?q=www')).body.map(namesIn), [NAMES, NAMES]);
+    assert.deepEqual((await get('/allocations?search=www')).body.map(namesIn), [NAMES, NAMES]);
     assert.deepEqual(namesIn(await declare('web', [...nics, nic('eth2')], { aliases: null, ptr: '' })), NONE);
   });
 

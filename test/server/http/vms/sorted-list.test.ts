@@ -28,9 +28,9 @@ describe('GET /api/v1/vms', () => {
 
   it('a search of the VM list by address, MAC, name, or hypervisor returns each matching VM once', async () => {
     const { ids } = await startVms();
-    assert.equal(await ids('q=WEB&sort=name'), 'b a');
-    for (const q of ['10.2.0.5', 'a-storage', 'hv-1']) assert.equal(await ids(`q=${q}`), 'a', q);
-    assert.equal(await ids('q=52-54-00-00-00-0B'), 'b');
+    assert.equal(await ids('search=WEB&sort=name'), 'b a');
+    for (const text of ['10.2.0.5', 'a-storage', 'hv-1']) assert.equal(await ids(`search=${text}`), 'a', text);
+    assert.equal(await ids('search=52-54-00-00-00-0B'), 'b');
   });
 
   it('a sorted VM list continues from a cursor whose VM has been removed', async () => {
