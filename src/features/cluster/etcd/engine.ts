@@ -17,7 +17,7 @@ import type { Compare, KeyValue, RequestOp, WatchResponse } from './messages.ts'
  * This folder connects the shared log of ../log/ to etcd. `EtcdEngine` (below) maps the `Engine` interface to etcd's keys,
  * transactions, watches, and leases. It calls `EtcdClient` (client.ts), which fails over between several `EtcdEndpoint`s, each a gRPC
  * connection. proto.ts and messages.ts describe the part of etcd's API that ippool uses, and failure.ts classifies its errors.
- * legacy-keys.ts reads the key layout of earlier releases, for server/migration/.
+ * server/migration/legacy-keys.ts reads the key layout of 0.1.0.
  */
 
 /** The lifetime of a document written by {@link Engine.announce}, in seconds. */
@@ -26,7 +26,7 @@ const LEASE_SECONDS = 15;
 const PAGE = 64;
 /**
  * The name of the key that says which layout a prefix has, and the key's two values. The key is named `moving` to lock out releases with
- * the legacy layout ({@link ./legacy-keys.ts}). They write that key, with a random value, while they migrate data to the prefix, and so
+ * the legacy layout (server/migration/legacy-keys.ts). They write that key, with a random value, while they migrate data to the prefix, and so
  * they refuse to start wherever it exists.
  */
 export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as const;

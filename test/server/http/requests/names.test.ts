@@ -77,7 +77,7 @@ describe('an unknown name', () => {
         assertError(await api.get(`${path}?${name}=a`), 400, 'invalid_request', name);
       }
     }
-    assertError(await api.delete('/api/v1/ip/release/a?nic=eth1'), 400, 'invalid_request', 'nic');
+    assertError(await api.delete('/api/v1/ip/release/a?iface=eth1'), 400, 'invalid_request', 'iface');
     assertError(await api.delete(`${NETWORKS}/default?forced`), 400, 'invalid_request', 'forced');
     assertError(await api.post(`${ALLOCATIONS}/${allocation.id}/release?ip=10.0.0.1`), 400, 'invalid_request', 'ip');
     assert.equal(pool.network('default').count, 1);
