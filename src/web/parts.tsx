@@ -270,7 +270,7 @@ export function Dialog(props: {
   );
 }
 
-function mayHaveSucceeded(error: unknown): boolean {
+export function mayHaveSucceeded(error: unknown): boolean {
   return error instanceof Unreachable || (error instanceof ApiError && error.code === 'store_unavailable');
 }
 

@@ -35,6 +35,34 @@ describe('the allocations in the console', () => {
     assert.deepEqual(problems, []);
   });
 
+  it('Allocate leaves a VM that has an address in the network as it is, and its preview counts only the others', async () => {
+    const { client } = site;
+    const { id: network } = await client.networks.add({ cidr: '10.74.8.0/24' });
+    await client.allocations.create({ network, vm_id: 'db-prod', labels: { tier: '1' } });
+    await client.vms.set('declared', { nics: [{ name: 'eth0', networks: [network] }] });
+    const stored = async () => (await client.allocations.page({ network }, {})).rows;
+    const before = await stored();
+
+    const { form, press } = allocationsPage((await site.open('#/allocations')).page);
+    for (const [VM, preview] of [
+      ['db-prod', '0 new addresses; 1 VM has one already'],
+      ['new-1 db-prod declared new-2 new-1', '2 new addresses; 2 VMs have one already'],
+    ]) {
+      await press('Allocate');
+      await form.fill({ Network: network, VM, Labels: 'team=web', Lease: '2' });
+      await form.dialog.getByRole('status').waitFor();
+      assert.equal(await form.dialog.getByRole('status').innerText(), preview);
+      await form.submit('Allocate');
+    }
+
+    const after = await stored();
+    assert.deepEqual(after.slice(0, 2), before);
+    assert.deepEqual(
+      after.slice(2).map(({ vm_id, labels }) => `${vm_id} ${labels.team}`),
+      ['new-1 web', 'new-2 web'],
+    );
+  });
+
   it('a lease lasts as long as typed, in hours unless it has a unit, or is refused beside its field', async () => {
     const { id: network } = await site.client.networks.add({ cidr: '10.74.9.0/24' });
     const { page, problems } = await site.open('#/allocations?within=10.74.9.0%2F24');

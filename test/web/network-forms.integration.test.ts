@@ -148,7 +148,7 @@ describe('the forms for networks', () => {
     const { form, press, shows, select } = networksPage(page);
     for (const cidr of ['10.173.0.0/24', '10.173.1.0/24']) await select(cidr);
     await press('Delete');
-    assert.match(await form.refusal('Delete'), /^10\.173\.1\.0\/24: .*request \w+/s);
+    assert.match(await form.refusal('Delete'), /^10\.173\.1\.0\/24: .*Done so far: 1 of 2.*request \w+/s);
     await client.allocations.release(id);
     await form.submit('Delete');
     await shows('No network matches');

@@ -95,7 +95,7 @@ describe('a secret that the console shows once', () => {
 
     const sent = page.waitForRequest(/rotate$/);
     await form.enter({ Hours: '90m' });
-    assert.deepEqual((await sent).postDataJSON(), { grace_seconds: 5400 });
+    assert.deepEqual((await sent).postDataJSON(), { grace_seconds: 5400, secret: await newSecret() });
     for (const token of [old.secret, await newSecret()]) {
       assert.equal((await clientWith(token).networks.list()).length, 1);
     }

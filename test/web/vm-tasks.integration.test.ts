@@ -56,6 +56,23 @@ describe('one dialog of the console', () => {
     assert.equal((await client.vms.get('unserved')).host, 'hv-misspelled');
   });
 
+  it('"Save anyway" confirms a warning once: it returns neither as a banner nor at an unrelated edit', async () => {
+    const { client, open } = await consoleSite();
+    const { id: network } = await client.networks.add({ cidr: '10.182.40.0/24' });
+    for (const [nth, vm_id] of ['original', 'copy'].entries()) {
+      await client.allocations.create({ network, vm_id, mac: `52:54:00:18:24:0${nth}` });
+    }
+    const { page } = await open('#/vms/copy');
+    const { form, press, act, shows } = vmPage(page);
+    await press('Edit');
+    await form.enter({ MAC: '52:54:00:18:24:00' });
+    await form.confirm('also used by original');
+
+    await act('Edit', 'Save', { Description: 'Unrelated' });
+    await shows('Unrelated');
+    assert.equal(await page.getByRole('button', { name: 'Dismiss' }).count(), 0);
+  });
+
   it("the console's VM dialog changes an address, and keeps every field that it does not show", async () => {
     const { client, open, network, nics } = await siteWith(2);
     const second = { name: 'eth1', networks: [network], mac: 'auto' };

@@ -1,11 +1,10 @@
 import { useState } from 'preact/hooks';
 import { TOKEN_ROLES } from '../../core/access/roles.ts';
 import type { Token } from '../../client/client.ts';
-import { Unreachable } from '../../client/errors.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { typedTimeOf } from '../dates.ts';
 import type { PageProps } from '../page.ts';
-import { CurlCommand, Dialog, Field, LocalTime } from '../parts.tsx';
+import { CurlCommand, Dialog, Field, LocalTime, mayHaveSucceeded } from '../parts.tsx';
 import { isKnownUser } from '../session.ts';
 import { creationBodyOf, type FormSetting, listOf } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
@@ -127,6 +126,8 @@ export function TokensTab({ client, live, route }: PageProps) {
 }
 
 const STORED = 'The service stores only its hash, so nobody can read it later.';
+const UNCONFIRMED =
+  'The service did not answer, but may have replaced the secret. Keep both until you know which one works.';
 
 interface FormProps extends Pick<PageProps, 'client'> {
   readonly onClose: () => void;
@@ -159,7 +160,7 @@ function CreateToken({ client, onClose }: FormProps) {
       await client.tokens.create({ ...body, secret });
     } catch (error) {
       // If the first token exists although its response was lost, the sign-in page replaces this form.
-      if (isFirst && error instanceof Unreachable) show('The service did not answer, but may have created the token.');
+      if (isFirst && mayHaveSucceeded(error)) show('The service did not answer, but may have created the token.');
       throw error;
     }
 
@@ -212,19 +213,31 @@ const GRACE: FormSetting = {
 
 function Rotate({ client, token: { id, name }, onClose }: FormProps & { readonly token: Token }) {
   const store = useStore();
+  const [secret] = useState(() => newBrowserSecret('ipp_'));
   const [grace, setGrace] = useState('0');
   const body = creationBodyOf([GRACE], { grace_seconds: grace });
 
   const rotate = async () => {
     const isOwn = name === store.session?.actor;
-    const { secret } = await client.tokens.rotate(id, body.grace_seconds as number | undefined);
-    store.showSecret(`The new secret of ${name}`, <SecretNotice value={secret} hint={STORED} />);
-    if (isOwn) await store.signInWith(secret);
+    const adopt = async (value: string, hint: string) => {
+      store.showSecret(`The new secret of ${name}`, <SecretNotice value={value} hint={hint} />);
+      if (isOwn) await store.signInWith(value);
+    };
+
+    try {
+      const rotated = await client.tokens.rotate(id, body.grace_seconds as number | undefined, secret);
+      await adopt(rotated.secret, STORED);
+    } catch (error) {
+      // If the user's own secret was replaced although the response was lost, the session is over, and only the new secret admits them.
+      if (isOwn && mayHaveSucceeded(error)) await adopt(secret, UNCONFIRMED);
+      throw error;
+    }
   };
 
   return (
     <Dialog title={`Replace the secret of ${name}`} action="Replace" onClose={onClose} onSubmit={rotate}>
       <SettingField setting={GRACE} text={grace} onInput={setGrace} />
+      <SecretNotice value={secret} hint={STORED} />
       <CurlCommand method="POST" path={`/api/v1/tokens/${id}/rotate`} body={body} />
     </Dialog>
   );

@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks';
-import type { AllocationChange, Client, NetworkAllocation } from '../../client/client.ts';
+import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
@@ -31,39 +31,48 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
   const [tags, setTags] = useState(before.tags);
   const [labels, setLabels] = useState(before.labels);
 
-  const changeOf = (current: NetworkAllocation) => ({
+  const body = {
     ...(hostname !== before.hostname && { hostname }),
     ...(mac !== before.mac && { mac: mac.trim() }),
     ...(description !== before.description && { description }),
-    ...(tags !== before.tags && { tags: editedTags(current, tagsIn(before.tags), tagsIn(tags)) }),
+    ...(tags !== before.tags && { tag_changes: changesBetweenTags(tagsIn(before.tags), tagsIn(tags)) }),
     ...(labels !== before.labels && { label_changes: changesBetweenLabels(labelsIn(before.labels), labelsIn(labels)) }),
-  });
-  // The service replaces tags as a whole, so the edits are applied to the latest ones.
-  const save = async (send: (body: AllocationChange) => Promise<NetworkAllocation>) =>
-    send(changeOf(await client.allocations.get(id)));
+  };
 
   return (
     <Dialog
       title={`Edit ${formatAllocation(allocation)}`}
       action="Save"
       input={JSON.stringify([hostname, mac, description, tags, labels])}
-      dryRun={({ allocations }) => save((body) => allocations.previewUpdate(id, body))}
+      dryRun={({ allocations }) => allocations.previewUpdate(id, body)}
       onClose={onClose}
-      onSubmit={() => save((body) => client.allocations.update(id, body))}
+      onSubmit={() => client.allocations.update(id, body)}
     >
       <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
-      <Field label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:12:34:56" />
+      <Field
+        label="MAC"
+        value={mac}
+        onInput={setMac}
+        placeholder="52:54:00:12:34:56"
+        hint={
+          allocation.vm_id !== null && before.mac !== ''
+            ? 'The other addresses of this NIC get the same MAC.'
+            : undefined
+        }
+      />
       <Field label="Description" value={description} onInput={setDescription} />
       <Field label="Tags" value={tags} onInput={setTags} placeholder="web, rack-7" />
       <SettingField setting={LABELS_SETTING} text={labels} onInput={setLabels} />
-      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={changeOf(allocation)} />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${id}`} body={body} />
     </Dialog>
   );
 }
 
-function editedTags({ tags }: NetworkAllocation, before: string[], after: string[]): string[] {
-  const kept = after.filter((tag) => tags.includes(tag) || !before.includes(tag));
-  return [...new Set([...kept, ...tags.filter((tag) => !before.includes(tag))])];
+function changesBetweenTags(before: readonly string[], after: readonly string[]) {
+  return {
+    add: [...new Set(after)].filter((tag) => !before.includes(tag)),
+    remove: before.filter((tag) => !after.includes(tag)),
+  };
 }
 
 /** The dialog that assigns an allocation to a VM. Taking it from another VM requires the user's confirmation. */

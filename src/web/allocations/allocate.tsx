@@ -1,26 +1,18 @@
 import { useState } from 'preact/hooks';
-import {
-  ApiError,
-  type BulkItem,
-  type Client,
-  type ImportRequest,
-  type ImportResult,
-  type Network,
-} from '../../client/client.ts';
+import { ApiError, type BulkItem, type Client, type ImportRequest, type Network } from '../../client/client.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { parseRange } from '../../base/net/range.ts';
-import { plural } from '../../base/plural.ts';
 import { type SetAside, setAsideOf, termsOf } from '../../base/set-aside.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
-import { type Loaded, useLoaded } from '../live.ts';
-import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../parts.tsx';
+import { useLoaded } from '../live.ts';
+import { CurlCommand, Dialog, Field, STAY_OPEN } from '../parts.tsx';
 import { linkTo, routeOf } from '../route.ts';
 import { LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
 import { creationBodyOf, fieldProblemOf, type FormSetting } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
 import { normalizeRange } from './addresses.ts';
-import { useSettled } from './dry-run.tsx';
+import { Outcome, usePreview } from './preview.tsx';
 import { SetAsideOffer } from './set-aside.tsx';
 
 /** The maximum number of networks that the network field suggests. */
@@ -62,7 +54,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const [lastOffer, setOffer] = useState<Offer>();
   const [refusedInput, setRefusedInput] = useState<string>();
 
-  const ids = vms.split(/[\s,]+/).filter((id) => id !== '');
+  const ids = [...new Set(vms.match(/[^\s,]+/g))];
   const range = normalizeRange(addresses);
   const around = useNetworkAround(client, network ? '' : range);
   const shared = {
@@ -86,14 +78,20 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
   const preview = usePreview(client, canPreview ? input : '');
   const setAside = offer?.setAside ?? setAsideOf(preview.value?.refused[0] ?? {});
 
+  // A VM that has an address must keep its lease and labels. Only a single request takes the terms for an address that is set aside.
+  const isAccepted = offer?.isAccepted === true;
+  const single = only && (ids.length === 0 || isAccepted) ? { ...only, ...terms } : undefined;
+  const bulk = { requests, atomic: true, keep_existing: true };
+
   const allocate = async () => {
-    if (!only) return client.allocations.bulk({ requests, atomic: true });
-    const { ip } = await client.allocations.create({ ...only, ...terms });
+    const first = single
+      ? await client.allocations.create(single)
+      : (await client.allocations.bulk(bulk)).results[0]?.allocation;
+
     // Filter the network's list by the new address if ippool has chosen it, perhaps far down the list, or if a search may hide it.
-    if (network && (range === '' || routeOf(location.hash).query.has('text'))) {
-      location.hash = linkTo('networks', network.id, { text: ip });
+    if (network && only && first && (range === '' || routeOf(location.hash).query.has('text'))) {
+      location.hash = linkTo('networks', network.id, { text: first.ip });
     }
-    return undefined;
   };
 
   const refuse = (error: unknown) => {
@@ -106,7 +104,6 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
     throw error;
   };
 
-  const isAccepted = offer?.isAccepted === true;
   return (
     <Dialog
       title="Allocate addresses"
@@ -143,6 +140,7 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
           value={vms}
           onInput={({ currentTarget }) => setVms(currentTarget.value)}
         />
+        <small class="text">A VM that already has an address in the network stays as it is.</small>
       </label>
       <SettingField setting={LABELS_SETTING} text={labels} onInput={setLabels} />
       {isAmbiguous ? (
@@ -150,12 +148,12 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
           Several VMs cannot share an address, a name, or a MAC. Clear those fields, or enter one VM.
         </p>
       ) : (
-        refusedInput !== input && <Outcome preview={preview} requests={requests} />
+        refusedInput !== input && <Outcome preview={preview} />
       )}
       <CurlCommand
         method="POST"
-        path={only ? '/api/v1/allocations' : '/api/v1/allocations/bulk'}
-        body={only ? { ...only, ...terms } : { requests, atomic: true }}
+        path={single ? '/api/v1/allocations' : '/api/v1/allocations/bulk'}
+        body={single ?? bulk}
       />
     </Dialog>
   );
@@ -200,53 +198,5 @@ function NetworkField(props: {
       placeholder={around ? fullTitleOf(around) : 'web or 10.1.0.0/24; or enter an address below'}
       suggestions={found.filter(({ kind }) => kind === 'network').map(({ cidr, name }) => [cidr, name])}
     />
-  );
-}
-
-/**
- * Sends the dry run of an import, which not every role may make, when the user pauses typing. The result is empty while it is outdated.
- *
- * @param input the request as JSON, or an empty text for none
- */
-function usePreview(client: Client, input: string): Loaded<ImportResult> {
-  const asked = useSettled(input, '');
-  const load = async () =>
-    asked === ''
-      ? undefined
-      : { asked, result: await client.import(JSON.parse(asked) as ImportRequest, { dryRun: true }) };
-  const { value, error } = useLoaded(undefined, load, [client, asked]);
-  if (error !== undefined) return asked === input ? { error } : {};
-  return value?.asked === input ? { value: value.result } : {};
-}
-
-/** Shows the result of the dry run, unless {@link SetAsideOffer} does. */
-function Outcome(props: { readonly preview: Loaded<ImportResult>; readonly requests: readonly BulkItem[] }) {
-  const { preview, requests } = props;
-  const { value, error } = preview;
-  if (error instanceof ApiError && error.code === 'forbidden') return null;
-  if (error !== undefined) return <ErrorMessage error={error} />;
-  if (!value || value.refused.some(setAsideOf)) return null;
-
-  const { allocations: added, changed, unchanged, refused } = value;
-  const existing = changed + unchanged;
-  if (refused.length > 0) {
-    return (
-      <ul class="problem">
-        {refused.map((row) => (
-          <li key={row.index}>
-            {requests.length > 1 && `${requests[row.index]?.vm_id ?? ''}: `}
-            {row.error}
-          </li>
-        ))}
-      </ul>
-    );
-  }
-
-  if (existing > 0 && requests[0]?.ip !== undefined) return <p class="problem">This address is already allocated.</p>;
-  return (
-    <p class="outcome" role="status">
-      {plural(added, 'new address', 'new addresses')}
-      {existing > 0 && `; ${plural(existing, 'VM has', 'VMs have')} one already`}
-    </p>
   );
 }

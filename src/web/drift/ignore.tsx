@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { ApiError, type Client, type Drift } from '../../client/client.ts';
 import { typedTimeOf } from '../dates.ts';
+import { changeInTurn } from '../in-turn.ts';
 import { counted, CurlCommand, Dialog, Field } from '../parts.tsx';
 
 /** How long the form suggests to ignore a drift. */
@@ -22,14 +23,14 @@ export function driftsTitleOf(drifts: readonly Drift[]): string {
 const pathOf = ([first]: readonly Drift[]) => `/api/v1/drift/items/${first?.id ?? ''}/ignore`;
 
 /** Changes the drifts one at a time, and skips any that have been resolved in the meantime. */
-async function each(drifts: readonly Drift[], change: (id: string) => Promise<unknown>): Promise<void> {
-  for (const { id } of drifts) {
+function each(drifts: readonly Drift[], change: (id: string) => Promise<unknown>): Promise<void> {
+  return changeInTurn(drifts, async ({ id }) => {
     try {
       await change(id);
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 404)) throw error;
     }
-  }
+  });
 }
 
 /** Returns the date that many days from today, in the user's time zone, such as `2026-01-31`. */

@@ -151,21 +151,16 @@ export function RemoveReservation({
 function Exclude({ client, network, range: selected, onClose }: FormProps) {
   const [text, setText] = useState(selected);
   const range = normalizeRange(text);
-  const body = { excluded: [...network.excluded, range] };
-  const exclude = async ({ networks }: Client, terms = {}) => {
-    // Read the exclusions again, because other users may have changed them since the page was loaded.
-    const { value, etag } = await networks.getTagged(network.id);
-    await networks.update(network.id, { excluded: [...value.excluded, range], ...terms }, { ifMatch: etag });
-  };
+  const body = { excluded_changes: { add: [range] } };
 
   return (
     <Dialog
       title="Exclude addresses"
       action="Exclude"
       input={range}
-      dryRun={(previewer) => exclude(previewer, { dry_run: true })}
+      dryRun={({ networks }) => networks.update(network.id, { ...body, dry_run: true })}
       onClose={onClose}
-      onSubmit={() => exclude(client)}
+      onSubmit={() => client.networks.update(network.id, body)}
     >
       <Range range={text} onInput={setText} />
       <p>

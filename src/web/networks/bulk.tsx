@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, ListedNetwork, NetworkChange } from '../../client/client.ts';
 import { TIERS } from '../../api/metadata/metadata-fields.ts';
+import { changeInTurn } from '../in-turn.ts';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
 import { NetworkName } from './names.tsx';
@@ -26,21 +27,20 @@ const STATUSES = ['planned', 'active', 'reserved', 'blocked', 'deprecated'] as c
 const countOf = (networks: readonly ListedNetwork[]) =>
   networks.length === 1 ? (networks[0]?.cidr ?? '') : `${networks.length} networks`;
 
-/** Acts on the networks one at a time. It stops at the first error, adds that network's CIDR to the message, and undoes nothing. */
-async function forEach(networks: readonly ListedNetwork[], act: (network: ListedNetwork) => Promise<unknown>) {
-  for (const network of networks) {
-    try {
-      await act(network);
-    } catch (error) {
-      if (error instanceof Error) error.message = `${network.cidr}: ${error.message}`;
-      throw error;
-    }
-  }
+/** Adds a network's CIDR to the error of its request. */
+function naming<T>({ cidr }: ListedNetwork, request: Promise<T>): Promise<T> {
+  return request.catch((error: unknown) => {
+    if (error instanceof Error) error.message = `${cidr}: ${error.message}`;
+    throw error;
+  });
 }
 
-/** Makes the same change to each network. */
+async function previewAll(client: Client, networks: readonly ListedNetwork[], change: NetworkChange) {
+  for (const each of networks) await naming(each, client.networks.update(each.id, { ...change, dry_run: true }));
+}
+
 function updateAll(client: Client, networks: readonly ListedNetwork[], change: NetworkChange) {
-  return forEach(networks, ({ id }) => client.networks.update(id, change));
+  return changeInTurn(networks, (each) => naming(each, client.networks.update(each.id, change)));
 }
 
 /** Lists the selected networks, because a search or a collapsed container may hide some of their rows. */
@@ -71,7 +71,7 @@ export function BulkEdit({ client, networks, onClose }: BulkProps) {
       action="Save"
       onClose={onClose}
       input={JSON.stringify(body)}
-      dryRun={(previewer) => updateAll(previewer, networks, { ...body, dry_run: true })}
+      dryRun={(previewer) => previewAll(previewer, networks, body)}
       onSubmit={() => updateAll(client, networks, body)}
     >
       <NetworkNames networks={networks} />
@@ -118,7 +118,7 @@ export function Drain({ client, networks, onClose }: BulkProps) {
       title={`Drain ${countOf(networks)}?`}
       action="Drain"
       onClose={onClose}
-      dryRun={(previewer) => updateAll(previewer, networks, { ...body, dry_run: true })}
+      dryRun={(previewer) => previewAll(previewer, networks, body)}
       onSubmit={() => updateAll(client, networks, body)}
     >
       <p>Existing allocations stay, and leases are still renewed. No new addresses are allocated.</p>
@@ -130,9 +130,9 @@ export function Drain({ client, networks, onClose }: BulkProps) {
 
 export function Delete({ client, networks, onClose, onDone }: BulkProps & { readonly onDone: () => void }) {
   const [deleted] = useState(new Set<string>()); // lets a retry continue where the last attempt failed
-  const remove = async ({ id }: ListedNetwork) => {
-    if (!deleted.has(id)) await client.networks.remove(id);
-    deleted.add(id);
+  const remove = async (network: ListedNetwork) => {
+    if (!deleted.has(network.id)) await naming(network, client.networks.remove(network.id));
+    deleted.add(network.id);
   };
   return (
     <Dialog
@@ -140,7 +140,7 @@ export function Delete({ client, networks, onClose, onDone }: BulkProps & { read
       action="Delete"
       isDangerous
       onClose={onClose}
-      onSubmit={() => forEach(networks, remove).then(onDone)}
+      onSubmit={() => changeInTurn(networks, remove).then(onDone)}
     >
       <p>What is in a container stays. A network with allocations is not deleted: drain it first.</p>
       <NetworkNames networks={networks} />

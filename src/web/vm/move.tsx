@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks';
 import type { Client, Vm } from '../../client/client.ts';
 import { shellQuoted } from '../../base/shell-quote.ts';
 import { useHosts } from '../hypervisors/use-hosts.ts';
+import { withProgress } from '../in-turn.ts';
 import { CommandLine, counted, CurlCommand, Dialog } from '../parts.tsx';
 import { consoleUrlOf } from '../root.ts';
 import { ConfirmRisks, HostField } from './host-fields.tsx';
@@ -69,10 +70,22 @@ export function MoveAllVms({ client, name: from, onClose }: MoveProps & { readon
   };
   const move = async () => {
     await checkRisks();
-    const { moved, refused } = await client.vms.moveAll(body);
-    if (refused.length === 0) return;
-    const reasons = refused.slice(0, MAX_NAMED).map(({ vm_id, error }) => `${vm_id}: ${error.message}.`);
-    throw new Error(`${counted(moved.length, 'VM')} moved, ${refused.length} refused. ${reasons.join(' ')}`);
+
+    let moved = 0;
+    const reasons: string[] = [];
+    try {
+      for await (const outcome of client.vms.moveEach(body)) {
+        if ('error' in outcome) reasons.push(`${outcome.vm_id}: ${outcome.error.message}.`);
+        else moved++;
+      }
+    } catch (error) {
+      throw moved === 0 ? error : withProgress(error, `Moved so far: ${counted(moved, 'VM')}`);
+    }
+
+    if (reasons.length === 0) return;
+    throw new Error(
+      `${counted(moved, 'VM')} moved, ${reasons.length} refused. ${reasons.slice(0, MAX_NAMED).join(' ')}`,
+    );
   };
 
   return (

@@ -84,6 +84,15 @@ describe('the warnings of a dry run', () => {
     assert.deepEqual(await preview('patch', '/vms/db', { nic_edits: [{ ips: ['10.1.0.50'] }] }), []);
   });
 
+  it('an edit of a VM does not repeat a warning that it has not caused', async () => {
+    const { send, preview } = await start();
+    await send('patch', '/networks/wan', { gateway: null });
+    const nics = [nic('eth0'), nic('eth1', { networks: ['wan'], primary: true })];
+    assert.match((await send('put', '/vms/new', { nics })).join(), /gets no default route/);
+    assert.deepEqual(await preview('patch', '/vms/new', { description: 'Wiki' }), []);
+    assert.deepEqual(await send('patch', '/vms/new', { description: 'Wiki' }), []);
+  });
+
   it('an edit of a network does not repeat a warning that it has not caused', async () => {
     const { send, preview } = await start();
     assert.match(

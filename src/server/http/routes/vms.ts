@@ -32,7 +32,19 @@ const addressesOf = (vm: Vm | undefined) => vm?.nics.flatMap(({ addresses }) => 
 
 /** The handlers of VMs. */
 export function vmHandlers(
-  { vmDirectory, vmChanges, vmEdits, vmRestores, sightings, strangers, chains, hosts, hostLists, drifts }: UseCases,
+  {
+    vmDirectory,
+    vmChanges,
+    guestWarnings,
+    vmEdits,
+    vmRestores,
+    sightings,
+    strangers,
+    chains,
+    hosts,
+    hostLists,
+    drifts,
+  }: UseCases,
   log: HttpLog,
 ): Handlers<typeof VM_OPERATIONS> {
   const view = new VmViews();
@@ -52,6 +64,7 @@ export function vmHandlers(
   };
 
   const edit = async (ctx: Context, request: VmEdit, options: VmChangeOptions & { readonly dryRun: boolean }) => {
+    guestWarnings.omitKnown(scopeOf(ctx));
     const edited = await vmEdits.edit(scopeOf(ctx), request, options);
     addWarnings(ctx, ...(edited.move?.warnings ?? []));
     warnOfChange(ctx, edited, edited.before);
@@ -106,8 +119,9 @@ export function vmHandlers(
       const scope = scopeOf(ctx);
       const declaration = { ...declarationOf({ vmId: params.vm_id, vrf }, body), instance };
       const precondition = vmPreconditionOf(body);
-      const result = await vmChanges.declare(scope, declaration, { dryRun: dry_run, precondition });
       // Without `expected`, the caller may never have seen the VM.
+      if (precondition) guestWarnings.omitKnown(scope);
+      const result = await vmChanges.declare(scope, declaration, { dryRun: dry_run, precondition });
       warnOfChange(ctx, result, precondition && result.before);
 
       const { vm, created, released, kept } = result;
