@@ -38,6 +38,34 @@ describe('what a check costs', () => {
     assert.deepEqual(found, ['VM-0-70', 'vm-0-70']);
   });
 
+  it('status, why, and check find a shared name behind 100,000 VMs with two addresses each', async () => {
+    const { pool, checks, chains } = await createTestApp({ cidr: '192.168.0.0/24' });
+    const added = { type: 'network_added', ...ELSEWHERE, excluded: [], meta: { domain: 'vm.test' } } as const;
+    for (const [network, prefix] of [
+      ['a', 10],
+      ['b', 11],
+    ] as const) {
+      pool.apply({ ...added, network, cidr: `${prefix}.0.0.0/8`, strategy: 'lowest' });
+      for (let n = 2; n <= 100_003; n++) {
+        const ip = `${prefix}.${n >> 16}.${(n >> 8) & 255}.${n & 255}`;
+        const hostname = `vm${Math.min(n, 100_002)}`;
+        pool.apply({ type: 'ip_allocated', ...ELSEWHERE, network, ip, vm_id: `id${n}`, hostname });
+      }
+    }
+
+    const { findings } = await checks.run(SCOPE, {});
+    const problems = await chains.problems(SCOPE);
+    const { links } = await chains.follow(SCOPE, { vmId: 'id100003' });
+    assert.deepEqual(
+      {
+        check: findings.filter(({ rule }) => rule === 'duplicate_name').length,
+        status: problems.map(({ code, vmIds }) => `${code} ${vmIds.join()}`),
+        why: links.some(({ kind }) => kind === 'duplicate_name'),
+      },
+      { check: 1, status: ['duplicate_name id100002,id100003'], why: true },
+    );
+  });
+
   it('the health check keeps no cache for finding duplicate names if all networks are small', async (t) => {
     const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
     addNetworks(pool, 300, 1);
