@@ -1,3 +1,4 @@
+import { Mutex } from 'async-mutex';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { supports } from '../../../core/store/formats.ts';
 import type { DomainEvent, ReducersSnapshot } from '../../../core/store/reducers.ts';
@@ -54,7 +55,7 @@ export class Compactor {
   #due: NodeJS.Timeout | undefined;
   /** When the open segment began, or when this node started if that was later. */
   #since = 0;
-  #work: Promise<void> = Promise.resolve();
+  readonly #mutex = new Mutex();
   #isClosed = false;
   /** Bytes of the log since the last snapshot. */
   #logged = 0;
@@ -109,7 +110,7 @@ export class Compactor {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#due);
-    await this.#work;
+    await this.#mutex.waitForUnlock();
   }
 
   /** Archives the finished segments whose digest is confirmed, and deletes old snapshots and expired archives. */
@@ -257,7 +258,7 @@ export class Compactor {
 
   /** Runs a step after all earlier steps. If it fails, logs a warning and schedules another cleanup. */
   #do(step: () => Promise<void>): void {
-    this.#work = this.#work.then(step).catch((err: unknown) => {
+    this.#mutex.runExclusive(step).catch((err: unknown) => {
       if (this.#isClosed) return;
       this.#options.log('warn', { err }, 'could not compact the log; will retry');
       this.#tidyLater(DELAY_MS);
