@@ -40,7 +40,7 @@ export function parseKea(text: string, file: string): LeaseFileEntry[] {
       throw lineError(file, line, `has "${expire}" in the column expire: expected seconds since 1970`);
     }
     // A lifetime of 0 deletes the lease.
-    const expiry = valid_lifetime === '0' || FREE.has(state) ? 0 : Number(expire);
+    const expiry = Number.parseFloat(valid_lifetime ?? '') === 0 || FREE.has(state) ? 0 : Number(expire);
     return lease_type === PREFIX ? [] : { ip, expiry, mac: hwaddr, hostname: hostname?.replaceAll('&#x2c', ',') };
   });
 }

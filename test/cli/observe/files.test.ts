@@ -54,6 +54,11 @@ describe('the files of ippool observe', () => {
       ['10.0.0.1'],
     ],
     [
+      'a Kea file whose deleted lease a spreadsheet has reformatted',
+      `${KEA}10.0.0.1,,,0.00E+00,9999999999,1,0,0,,0,`,
+      [],
+    ],
+    [
       'a dhcpd file with infinite, abandoned, expired, and backup leases',
       `failover peer "a" state { my state normal; }
        lease 10.0.0.1 { ends never; uid "}#\\";"; on expiry { set a = "b"; } }
