@@ -324,6 +324,11 @@ export const NetworkStats = Type.Object({
       description: 'how many of available_ips a device or a pin has; absent if no address is withheld',
     }),
   ),
+  unused_example: Type.Optional(
+    Type.Literal(true, {
+      description: 'the network is still the example with which a new server starts; not in lists',
+    }),
+  ),
   free_ranges: Type.Optional(
     Type.Array(Type.String(), { description: 'the first 10,000 free ranges; only with ?free_ranges=true' }),
   ),

@@ -5,6 +5,7 @@ import type { ClusterLog } from '../../features/cluster/members/cluster-log.ts';
 import type { Invitations } from '../../features/cluster/members/invitations.ts';
 import type { Deliveries } from '../webhooks/deliveries.ts';
 import type { Health } from '../../core/engine/health.ts';
+import type { Network } from '../../core/pool/network/network.ts';
 import type { UseCases } from '../use-cases.ts';
 import type { Identify } from './access.ts';
 import type { HttpLog } from './error-handler.ts';
@@ -62,6 +63,8 @@ export interface AppOptions {
   readonly allowedOrigins?: readonly string[];
   /** The network templates from `--templates`, if any. */
   readonly templates?: Templates | undefined;
+  /** Whether a network is still the example with which a new server starts. */
+  readonly isExample?: (network: Network) => boolean;
   readonly log: HttpLog;
   /** Whether to log every request. */
   readonly logRequests: boolean;

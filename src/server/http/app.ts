@@ -168,13 +168,14 @@ function nodeHandlers(
     limits,
     identify = anonymous,
     templates = new Templates(),
+    isExample,
   }: AppOptions,
   refusedAgents: RefusedAgents,
 ): Handlers<typeof NODE_ENDPOINTS> {
   const callerIds = new CallerIds(useCases);
   return {
     ...ipHandlers(useCases),
-    ...networkHandlers(useCases, templates),
+    ...networkHandlers(useCases, templates, isExample),
     ...containerHandlers(useCases, templates),
     ...reshapingHandlers(useCases),
     ...planHandlers(useCases, templates),

@@ -117,22 +117,22 @@ export class DefaultNetwork {
     return undefined;
   }
 
-  /** Returns the change with which conflicting settings replace the example, or undefined if they cannot. */
+  /** Returns the change with which conflicting settings replace a single server's example, or undefined if they cannot. */
   #replacementOf(known: Network, origin: Origin): NetworkSpec | undefined {
     const { network: cidr = known.cidr, gateway = 'first', exclude, subnetLength } = this.#config;
-    if (subnetLength || !this.#isExample(known)) return undefined;
+    if (subnetLength || clusterBackend(this.#config) || !this.isExample(known)) return undefined;
 
     const change: NetworkSpec = { cidr, gateway, excluded: exclude };
     return refusalOfChange(this.#pool, known, change, origin) ? undefined : change;
   }
 
   /**
-   * Whether a single server's network is still the README's example, with default settings and few remembered addresses. No other empty
+   * Whether a network is still the README's example, with default settings and few remembered addresses. No other empty
    * network gives way, because a real site looks empty too if its hooks release on stop and all its VMs are off.
    */
-  #isExample(known: Network): boolean {
+  isExample(known: Network): boolean {
     const { id, vrf, cidr, cidrText, gateway, settings } = known;
-    if (clusterBackend(this.#config) || id !== DEFAULT_NETWORK_ID || vrf !== DEFAULT_VRF) return false;
+    if (id !== DEFAULT_NETWORK_ID || vrf !== DEFAULT_VRF) return false;
     if (cidrText !== formatCidr(DEFAULT_NETWORK) || gateway !== firstHost(cidr)) return false;
     if (known.count > 0 || known.reservations.size > 0 || this.#hosts.isGuarded(id)) return false;
     if ((known.released?.sticky.size ?? 0) > MAX_TRIAL_ADDRESSES) return false;

@@ -37,6 +37,7 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
     tls: config.tls,
     allowedHosts: config.socket === undefined ? config.allowedHosts : undefined,
     allowedOrigins: config.allowedOrigins,
+    isExample: (network) => parts.defaultNetwork.isExample(network),
     templates: new Templates(config.templates),
     log,
     limits: limited?.limits,

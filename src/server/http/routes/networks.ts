@@ -26,6 +26,7 @@ import { newNetworkOf, specOf } from '../requests/network-body.ts';
 import { filterSlices, parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
 import { pathPrefixOf } from '../prefix.ts';
 import { formatTreePosition, parseTreePosition } from '../../../features/ipam/networks/tree-position.ts';
+import type { AppOptions } from '../app-options.ts';
 import { scopeOf } from '../access.ts';
 import { containerSpecOf } from '../requests/container-spec.ts';
 import {
@@ -68,6 +69,7 @@ const MAX_RANGES = 10_000;
 export function networkHandlers(
   { networks, containers, carving, deleted, deletions, guestWarnings, listing, realizations, reservations }: Services,
   templates: Templates,
+  isExample: AppOptions['isExample'],
 ): Handlers<typeof NETWORK_OPERATIONS> {
   const view = new Views();
   const realization = (ctx: Context, block: Block) => realizationFor(realizations, scopeOf(ctx), block);
@@ -310,7 +312,11 @@ export function networkHandlers(
       const scope = scopeOf(ctx);
       const withRanges = query.free_ranges ?? false;
       const found = await networks.stats(scope, params.network, query.vrf);
-      const stats = { ...viewStats(found), ...(query.names && (await usageOf(listing, scope, found.network))) };
+      const stats = {
+        ...viewStats(found),
+        ...(isExample?.(found.network) && { unused_example: true as const }),
+        ...(query.names && (await usageOf(listing, scope, found.network))),
+      };
       if (!withRanges) {
         respondJson(ctx, 200, stats);
         return;
