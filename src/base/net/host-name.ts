@@ -26,6 +26,11 @@ export function nearestHostName(text: string): string | undefined {
   return words?.join('-').slice(0, 63).replace(/-$/, '');
 }
 
+/** Returns the spelling that all equal host names share: lower case, without a final dot. The name need not be valid. */
+export function canonicalHost(name: string): string {
+  return (name.endsWith('.') ? name.slice(0, -1) : name).toLowerCase();
+}
+
 /** Normalizes a name to lower case without a final dot. Returns undefined if it is not a valid host name (RFC 1123). */
 export function dnsName(text = ''): string | undefined {
   const name = text.toLowerCase().replace(/\.$/, '');

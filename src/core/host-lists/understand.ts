@@ -6,7 +6,7 @@ import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
-import { canonicalHost } from '../pool/owner/normalize.ts';
+import { canonicalHost } from '../../base/net/host-name.ts';
 import { factKey, factKeyOf, type ListFact, ownerAt, recordedPlaceOf, recordFor } from './facts.ts';
 import type { LocatedEntry, ReceivedList } from './list.ts';
 import type { ListEntry } from './request.ts';

@@ -1,8 +1,8 @@
 // Matches an allocation against names that ippool does not store literally: its full DNS names, and its VM's name in a hypervisor.
-import { DnsDomains, dnsName, isLabel, nearestHostName } from '../../../base/net/host-name.ts';
+import { canonicalHost, DnsDomains, dnsName, isLabel, nearestHostName } from '../../../base/net/host-name.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
-import { canonicalHost, isSameHost } from '../../pool/owner/normalize.ts';
+import { isSameHost } from '../../pool/owner/normalize.ts';
 
 /** Whether a text is a DNS name of an address, or the name of its VM in a hypervisor, such as `my_vm` for the host name `my-vm`. */
 export function isKnownAs({ network, allocation }: LocatedAllocation, text: string): boolean {

@@ -1,5 +1,5 @@
 import type { AllocationMetadata } from '../network/metadata.ts';
-import { canonicalHost } from '../owner/normalize.ts';
+import { canonicalHost } from '../../../base/net/host-name.ts';
 
 interface Named {
   readonly hostname?: string | undefined;

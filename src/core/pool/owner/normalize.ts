@@ -1,5 +1,6 @@
 import type { Owner } from '../events/events.ts';
 import type { Network } from '../network/network.ts';
+import { canonicalHost } from '../../../base/net/host-name.ts';
 import { foldVm, isUuid } from '../../../base/uuid.ts';
 
 // Compares VM IDs and host names that are spelled differently but mean the same. Events and responses keep the first request's spelling.
@@ -41,9 +42,4 @@ export function storedOwner(network: Network, owner: Owner): Owner {
 /** Whether two host names are equal, ignoring case (RFC 4343) and a trailing dot. */
 export function isSameHost(a: string | undefined, b: string): boolean {
   return a !== undefined && canonicalHost(a) === canonicalHost(b);
-}
-
-/** Returns the spelling that all equal host names share; see {@link isSameHost}. */
-export function canonicalHost(name: string): string {
-  return (name.endsWith('.') ? name.slice(0, -1) : name).toLowerCase();
 }

@@ -1,5 +1,6 @@
 import { type StoredHours, UseByHour } from '../../pool/network/use-by-hour.ts';
-import { canonicalHost, spellingsOf } from '../../pool/owner/normalize.ts';
+import { canonicalHost } from '../../../base/net/host-name.ts';
+import { spellingsOf } from '../../pool/owner/normalize.ts';
 import { otherNetworksOf } from '../../pool/events/reshape-event.ts';
 import type { DomainEvent } from '../reducers.ts';
 import type { EventSubjectFilter, HistorySearch } from '../history.ts';

@@ -1,6 +1,7 @@
 import type { SearchTerms } from '../../../base/net/search-text.ts';
 import { isOnHost } from '../../../core/pool/decide/host.ts';
-import { canonicalHost, isSameHost } from '../../../core/pool/owner/normalize.ts';
+import { canonicalHost } from '../../../base/net/host-name.ts';
+import { isSameHost } from '../../../core/pool/owner/normalize.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { formatListPosition } from '../../../core/allocations/list-position.ts';

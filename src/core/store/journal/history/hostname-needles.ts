@@ -1,4 +1,4 @@
-import { canonicalHost } from '../../../pool/owner/normalize.ts';
+import { canonicalHost } from '../../../../base/net/host-name.ts';
 import type { Needle } from './file.ts';
 
 const QUOTE = 0x22;
