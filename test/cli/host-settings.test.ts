@@ -2,8 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseJoinSecret } from '../../src/api/joining/join-secret.ts';
 import type { HostSettings } from '../../src/api/schemas/hosts.ts';
-import { ApiError } from '../../src/client/errors.ts';
-import { HostsClient } from '../../src/client/hosts.ts';
 import { MemoryStore } from '../../src/core/store/memory.ts';
 import { startLan } from '../features/hypervisors/agent/service.ts';
 import { Hypervisor } from '../features/hypervisors/agent/site.ts';
@@ -27,7 +25,7 @@ async function start(t: TestContext, options = {}) {
 }
 
 describe('the settings of hosts', () => {
-  it("an agent reports its host's settings, and omits them if an older service refuses that field", async (t) => {
+  it("an agent reports its host's settings", async (t) => {
     const { admin, url, secret } = await start(t);
     const settingsOf = async (host: string, change: object = {}) => {
       const hv = new Hypervisor(t, host, url, { token: secret });
@@ -38,13 +36,6 @@ describe('the settings of hosts', () => {
     const off = { filter: 'off', keep_dhcp: false };
     assert.deepEqual(await settingsOf('hv1'), [off]);
     assert.deepEqual(await settingsOf('pve1', { hypervisor: 'proxmox' }), [{ ...off, all_guests: false }]);
-
-    const { report } = HostsClient.prototype;
-    t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
-      if (!body.settings) return report.call(this, host, body, options);
-      throw new ApiError({ status: 400, details: {}, error: 'settings is unknown', code: 'invalid_request' });
-    });
-    assert.deepEqual(await settingsOf('hv2'), [undefined]);
   });
 
   it("the settings that a hypervisor's agent reports are stored only once all nodes of the cluster support that data format", async (t) => {

@@ -61,8 +61,7 @@ export class Claims {
       log.info(`VM ${record.id} runs here, and has got its addresses from its former host`);
       return true;
     } catch (error) {
-      // A service before 0.4.0 does not know claims.
-      if (error instanceof ApiError) return error.status === 400 || (refusesStart(error) && error.code !== 'conflict');
+      if (error instanceof ApiError) return refusesStart(error);
       return !(error instanceof Unreachable || (error instanceof PoolError && error.code === 'store_unavailable'));
     }
   }

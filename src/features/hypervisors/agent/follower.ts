@@ -172,7 +172,7 @@ export class FeedFollower {
   }
 }
 
-/** Returns the digests of the blocks of names that the service confirms as current. An older service confirms none, and sends all names. */
+/** Returns the digests of the blocks of names that the service confirms as current. */
 function confirmedOf(known: readonly string[], messages: readonly HostFeedMessage[]): Set<string> {
   const confirmed = new Set(known);
   for (const digest of messages.find(({ stale }) => stale)?.stale ?? known) confirmed.delete(digest);

@@ -191,8 +191,7 @@ export class ServiceReconciler {
     for (const place of lostHoldsOf(record)) {
       const { view, refusal } = await this.#requestHold(record, place);
       record = await records.put(withView(record, view));
-      // Ignore `network_not_found` for a network that this host no longer serves. The network may have been deleted, and an older service
-      // creates no holds there.
+      // Ignore `network_not_found` for a network that this host no longer serves. The network may have been deleted.
       if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
       refused.push(place);
       problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;

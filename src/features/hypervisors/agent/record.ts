@@ -168,7 +168,7 @@ export function isAllocated({ vm }: HostVm, place: VrfAddress): boolean {
 
 /**
  * Whether an address is *guarded*: if the service takes it from the VM, it creates a *hold*, which keeps the address from other VMs until
- * this host confirms that no guest has it. Older services guard only permanent addresses.
+ * this host confirms that no guest has it. A cache from before 0.2.0 lacks `guarded`.
  */
 export function isGuarded({ guarded, temporary }: DhcpEntry): boolean {
   return guarded ?? !temporary;

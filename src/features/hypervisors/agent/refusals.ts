@@ -18,7 +18,7 @@ const OF_A_START: ReadonlySet<string> = new Set<ErrorCode>([
   'host_not_found',
 ]);
 
-/** The error codes, besides status 409, that refuse an address. An older service also refuses a hold as an invalid request. */
+/** The error codes, besides status 409, that refuse an address. */
 const OF_AN_ADDRESS: ReadonlySet<string> = new Set<ErrorCode>([
   'allocation_not_found',
   'invalid_address',

@@ -12,6 +12,7 @@ import type { HostsClient } from '../../../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
 import type { Ownership } from './ownership.ts';
 import type { Peers } from './peers.ts';
+import { reducedReport } from './reduced-report.ts';
 import { refusesMachine } from './refusals.ts';
 import { type AgentSettings, hypervisorOf, isHooked } from './settings.ts';
 
@@ -48,11 +49,6 @@ interface ReporterOptions {
 
 function withinLimits(problems: readonly string[]): string[] {
   return problems.slice(0, MAX_REPORTED_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
-}
-
-/** Returns the inventory for a service before 0.4.0, which refuses the field `skipped`. A skipped guest stays if it has static addresses. */
-function withoutSkipped(inventory: readonly ConfiguredGuest[]): ConfiguredGuest[] {
-  return inventory.flatMap(({ skipped, ...guest }) => (skipped && !guest.addresses ? [] : guest));
 }
 
 /** Returns the settings that a joining host copies from this one. A binding without a hypervisor has none of them. */
@@ -162,57 +158,29 @@ export class Reporter {
     const { book, ownership, state, onChange } = this.#options;
     const { problems, addresses, subnets, kept, missing, unserved, reports_guests, peers, filter } = state();
     const confirmed = [...this.#confirmed].slice(0, MAX_CONFIRMED);
-    const { recovered_from, disputed } = this.#recovery();
+    const inventory = this.#inventory;
+    const pins = this.#pins();
 
-    // Build each version of the report from the previous one, because an older service refuses fields that it does not know.
-    const report = {
+    const report: HostReport = {
       bindings: book.segments.map(({ vrf, binding: { networks } }) => ({ vrf, ...(networks && { networks }) })),
-      problems: withinLimits([...this.#problemsWithoutInventory(), ...problems]),
+      settings: reportedSettings(this.#options.settings),
+      addresses,
       confirmed,
-      ...(recovered_from !== undefined && { recovered_from }),
-    };
-    const details = {
+      ...this.#recovery(),
       ...(kept.length > 0 && { kept: kept.slice(0, MAX_KEPT) }),
       ...(missing.length > 0 && { missing: missing.slice(0, MAX_KEPT) }),
-    };
-    const newest = {
-      ...report,
-      ...details,
-      addresses,
       ...(subnets.length > 0 && { subnets: subnets.slice(0, MAX_SUBNETS) }),
       ...(unserved && { unserved: unserved.slice(0, MAX_KEPT) }),
+      ...(this.#defined && { defined: this.#defined }),
       ...(reports_guests && { reports_guests }),
-    };
-    const inventory = this.#inventory;
-    const withPeers = { ...newest, ...(disputed && { disputed }), ...(peers && { peers }) };
-    const withInventory = {
-      ...withPeers,
-      problems: withinLimits(problems),
-      ...(inventory && { inventory: withoutSkipped(inventory) }),
-      ...(filter && { filter: filter.map(({ past, ...finding }) => finding) }),
-    };
-    const withSettings = {
-      ...withInventory,
+      ...(peers && { peers }),
       ...(inventory && { inventory }),
+      ...(pins.length > 0 && { pins }),
       ...(filter && { filter }),
-      settings: reportedSettings(this.#options.settings),
+      problems: withinLimits(problems),
     };
 
-    const pins = this.#pins();
-    const withPins = { ...withSettings, ...(pins.length > 0 && { pins }) };
-    const versions = [
-      { ...withPins, ...(this.#defined && { defined: this.#defined }) },
-      withPins,
-      withSettings,
-      withInventory,
-      withPeers,
-      newest,
-      { ...report, ...details, addresses },
-      { ...report, ...details },
-      report,
-    ] as const;
-
-    const response = await this.#put(versions).catch(async (error: unknown) => {
+    const response = await this.#put(report).catch(async (error: unknown) => {
       await this.#noteRefusal(error);
       throw error;
     });
@@ -238,7 +206,7 @@ export class Reporter {
     });
   }
 
-  /** Returns a warning if a guest's static address is unprotected. It is sent only to a service that is too old to accept the inventory. */
+  /** Returns a warning if a guest's static address is unprotected. It is sent if the inventory has been refused. */
   #problemsWithoutInventory(): string[] {
     const { book } = this.#options;
     const exposed = this.#inventory
@@ -246,7 +214,7 @@ export class Reporter {
       .find((address) => book.includes(address) && !book.isAllocated(address));
     if (!exposed) return [];
     return [
-      `The service is too old to protect the static addresses of guests, so ${exposed.ip} and others could go to another VM. Upgrade the service`,
+      `The list of guests was refused, so their static addresses, such as ${exposed.ip}, could go to other VMs. If a proxy is in front of the service, let it pass requests of 1 MiB`,
     ];
   }
 
@@ -260,19 +228,16 @@ export class Reporter {
     return addresses.length === 0 ? { recovered_from: restored_at } : { disputed: { restored_at, addresses } };
   }
 
-  /**
-   * Sends the first version of a report that the service accepts. An older service, or an older node of a cluster, refuses newer fields as
-   * unknown or as too large, so each further version has fewer fields.
-   */
-  async #put([report, ...older]: readonly [HostReport, ...HostReport[]]): Promise<RegisteredHost> {
+  async #put(report: HostReport): Promise<RegisteredHost> {
     const { hosts, host } = this.#options;
     try {
       return await hosts.report(host, report, { listHolds: false });
     } catch (error) {
-      const isRefused = error instanceof ApiError && (error.status === 400 || error.status === 413);
-      const [next, ...rest] = older.filter((each) => Object.keys(each).length < Object.keys(report).length);
-      if (!isRefused || !next) throw error;
-      return this.#put([next, ...rest]);
+      const next = error instanceof ApiError ? reducedReport(report, error) : undefined;
+      if (!next) throw error;
+      if (!report.inventory || next.inventory) return this.#put(next);
+      const problems = withinLimits([...this.#problemsWithoutInventory(), ...(next.problems ?? [])]);
+      return this.#put({ ...next, problems });
     }
   }
 

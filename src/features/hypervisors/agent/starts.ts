@@ -6,7 +6,6 @@ import { currentEpochOf, type HostsClient } from '../../../client/hosts.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { nearestHostName } from '../../../base/net/host-name.ts';
-import { newNicName } from '../../../core/pool/owner/nic-name.ts';
 import { backoffMs, retry, type RetryPolicy, within } from '../../../base/timing/retry.ts';
 import type { AddressBook } from './address-book.ts';
 import { addedOf, cachedEntriesOf, withEntries } from './entries.ts';
@@ -226,14 +225,9 @@ export class Starts {
 
   async #hasKeptAllAddresses({ id }: LocalVm): Promise<boolean> {
     const { hosts, host } = this.#options;
-    try {
-      const view = await retry(() => hosts.getVm(host, id, { history: true }), this.#retryPolicy(id));
-      return view.kept_all_addresses === true;
-    } catch (error) {
-      // An older service does not know the parameter.
-      if (error instanceof ApiError && error.status === 400) return false;
-      return refuseUnknown(error);
-    }
+    const ask = () => hosts.getVm(host, id, { history: true });
+    const view = await retry(ask, this.#retryPolicy(id)).catch(refuseUnknown);
+    return view.kept_all_addresses === true;
   }
 
   /**
@@ -302,7 +296,7 @@ export class Starts {
       ...(force && { force }),
       ...(startedAt !== undefined && { running_for: Math.max(0, this.#options.now() - startedAt) / 1000 }),
       ...(hostname !== undefined && { hostname }),
-      nics: reason === 'attach' ? withNamesForOlderService(this.#nicsOf(vm), before) : this.#nicsOf(vm),
+      nics: this.#nicsOf(vm),
     };
 
     const ask = (isLate?: () => boolean) =>
@@ -474,21 +468,6 @@ export class Starts {
     if (!segment) throw new PoolError('internal', `The agent has no binding with the folder ${binding.dnsmasq}`);
     return segment;
   }
-}
-
-/**
- * Names new NICs in a request. The service normally does that, but before version 0.3.0 it reuses the name of a released NIC that the guest
- * still has, which also gives the new NIC that NIC's held address. So the agent requests the name that a newer service would choose.
- */
-function withNamesForOlderService(nics: HostVmRequest['nics'], { dhcp }: VmRecord): HostVmRequest['nics'] {
-  if (!dhcp.some(({ isTaken }) => isTaken)) return nics;
-  const taken = new Set(dhcp.map(({ nic }) => nic));
-  return nics.map((nic) => {
-    if (dhcp.some(({ mac }) => mac === nic.mac)) return nic;
-    const name = newNicName((each) => taken.has(each));
-    taken.add(name);
-    return { ...nic, name };
-  });
 }
 
 function refuseIncomplete(): never {

@@ -237,18 +237,18 @@ describe('a snapshot with an address in a network that its host no longer serves
   });
 });
 
-describe('an agent whose report is too large for an older service', () => {
-  it('an agent resends its status report without details if an older service rejects the report as too large', async (t) => {
+describe('an agent whose report is too large for a proxy', () => {
+  it('an agent resends its status report without details if a proxy rejects the report as too large', async (t) => {
     const { app, hv } = await start(t);
     const { handler } = app;
     const statuses: number[] = [];
     t.mock.method(app, 'handler', (request, response) => {
       if (request.method === 'PUT') response.on('finish', () => statuses.push(response.statusCode));
-      if (Number(request.headers['content-length'] ?? 0) < 500) return handler(request, response);
+      if (Number(request.headers['content-length'] ?? 0) < 4000) return handler(request, response);
       const refusal = JSON.stringify({ error: 'The body is too large', code: 'body_too_large' });
       return response.writeHead(413, { 'content-type': 'application/json' }).end(refusal);
     });
-    hv.agent.vms.inspect().complete([{ vm_id: 'vm1', remedy: 'x'.repeat(500) }]);
+    hv.agent.vms.inspect().complete([{ vm_id: 'vm1', remedy: 'x'.repeat(4000) }]);
     await eventually(() => assert.match(statuses.join(), /413,200/));
   });
 });

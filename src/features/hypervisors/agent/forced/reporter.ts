@@ -1,5 +1,4 @@
 import { type ForcedStartConflicts, MAX_LISTED } from '../../../../api/schemas/forced-starts.ts';
-import { ApiError } from '../../../../client/client.ts';
 import type { HostsClient } from '../../../../client/hosts.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { Claims } from '../claims.ts';
@@ -46,8 +45,8 @@ export class ForcedReporter {
     // A start stays in its record until the claim has been answered, so the claim outlives a restart of the agent.
     const unreported = records.all.filter(({ forcedStarts }) => forcedStarts);
     const answered = await Promise.all(unreported.map((record) => this.#claim(record)));
-    // Check for conflicts before reporting the starts. The check writes nothing in the service, so it works even if a full store, or a
-    // cluster with an older node, refuses the report.
+    // Check for conflicts before reporting the starts. The check writes nothing in the service, so it works even if a full store refuses
+    // the report.
     const problems = await Promise.all(records.all.map((record) => this.#problemsOf(record)));
     this.#problems = problems.flat();
     for (const record of unreported.filter((_, index) => answered[index])) {
@@ -90,21 +89,15 @@ export class ForcedReporter {
     await reconciler.reconcile(record.id);
   }
 
-  async #send({ id, hostname }: VmRecord, guest: Omit<ForcedStart, 'at'>, age?: number): Promise<ForcedStartConflicts> {
+  #send({ id, hostname }: VmRecord, guest: Omit<ForcedStart, 'at'>, age?: number): Promise<ForcedStartConflicts> {
     const { hosts, host, unservedNics } = this.#options;
     const unserved = unservedNics.all?.flatMap(({ vm_id, mac }) => (vm_id === id ? mac : [])) ?? [];
-    try {
-      return await hosts.reportForcedStart(host, {
+    return hosts.reportForcedStart(host, {
         vm_id: id,
         ...(hostname !== undefined && { hostname }),
         macs: [...new Set([...guest.macs, ...unserved])].slice(0, MAX_LISTED),
         addresses: guest.addresses.slice(0, MAX_LISTED),
         ...(age !== undefined && { age }),
       });
-    } catch (error) {
-      // An older service lacks the route, so the forced start is recorded only in the agent's log.
-      if (error instanceof ApiError && error.code === 'route_not_found') return { disputed: [], other_host: null };
-      throw error;
-    }
   }
 }

@@ -3,10 +3,8 @@ import {
   type DhcpFault,
   GUEST_LIMITS,
   type GuestAddress,
-  type GuestReport,
   type RefusedStart,
 } from '../../../../api/schemas/guests.ts';
-import { ApiError } from '../../../../client/client.ts';
 import type { HostsClient } from '../../../../client/hosts.ts';
 import { readOwnAddresses } from '../../../../base/linux/own-addresses.ts';
 import type { TextLog } from '../../../../base/text-log.ts';
@@ -28,7 +26,7 @@ import { GuestStates } from './states.ts';
 
 /** The pause between rounds, in milliseconds. A takeover waits only a little longer for a report; see features/hypervisors/hosts/takeovers.ts. */
 const ROUND_MS = 2000;
-/** The longest pause while reports fail, as they do with an older or overloaded service; milliseconds. */
+/** The longest pause while reports fail, as they do with an overloaded service; milliseconds. */
 const MAX_BACKOFF_MS = 60_000;
 /** How often everything is sent again, in case the service has lost it; milliseconds. */
 const REPEAT_MS = 300_000;
@@ -204,7 +202,7 @@ export class GuestReporter {
   }
 
   async #report(all: readonly GuestAddress[]): Promise<void> {
-    const { book, now } = this.#options;
+    const { hosts, host, book, now } = this.#options;
     const sent = this.#sent && Math.abs(now() - this.#sent.at) < REPEAT_MS ? this.#sent : undefined;
     const ofDnsmasq = book.segments.flatMap(({ vrf, faults }) => faults.map((fault) => ({ vrf, ...fault })));
     const faults = reportedFaultsOf([...ofDnsmasq, ...this.#portFaults.lasting]).slice(0, GUEST_LIMITS.faults);
@@ -222,7 +220,7 @@ export class GuestReporter {
     let areFaultsDue = current.faults !== sent?.faults;
     while (areFaultsDue || news.length + this.#refusals.length > 0) {
       const refusals = this.#refusals.slice(0, GUEST_LIMITS.refusals);
-      await this.#send({
+      await hosts.reportGuests(host, {
         addresses: news.splice(0, GUEST_LIMITS.addresses),
         faults,
         refusals: refusals.map(({ at, ...refusal }) => ({ ...refusal, age: Math.max(0, now() - at) / 1000 })),
@@ -234,19 +232,6 @@ export class GuestReporter {
     this.#sent = current;
     this.#toldFaults = texts;
     this.#failures = 0;
-  }
-
-  /** Sends a report. A service before 0.4.0 refuses the fields about other DHCP servers, so it then gets the report without them. */
-  async #send(report: Required<GuestReport>): Promise<void> {
-    const { hosts, host } = this.#options;
-    try {
-      await hosts.reportGuests(host, report);
-    } catch (error) {
-      const hasNewFields = report.addresses.some(({ other_lease, external }) => other_lease ?? external);
-      if (!(error instanceof ApiError) || error.status !== 400 || !hasNewFields) throw error;
-      const addresses = report.addresses.map(({ other_lease, external, ...address }) => address);
-      await hosts.reportGuests(host, { ...report, addresses });
-    }
   }
 }
 

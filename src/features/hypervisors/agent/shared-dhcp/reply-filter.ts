@@ -71,11 +71,9 @@ export class ReplyFilter {
   }
 
   statusOf(segment: Segment): ReplyFilterStatus {
-    const isOutdated = segment.networks.some(({ ranges }) => ranges === undefined);
-    const outdated = isOutdated ? 'the service is too old to tell the agent the range. Upgrade the service' : null;
     const macs = this.#entriesOf(this.#options.records().all, segment).map(({ mac }) => mac);
     return {
-      problem: this.#queue.problem ?? outdated,
+      problem: this.#queue.problem ?? null,
       nics: new Set(macs.filter((mac) => this.#written.has(mac))).size,
     };
   }

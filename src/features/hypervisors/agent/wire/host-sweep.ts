@@ -5,7 +5,6 @@ import { PoolError } from '../../../../base/errors.ts';
 import { parseCidr } from '../../../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../../../base/net/vrf.ts';
 import type { AgentSettings } from '../settings.ts';
-import { isUnsupported, UNSUPPORTED } from './observer.ts';
 import { attachmentTo } from './probe.ts';
 import { requireSweepable, type SweepAnswer, sweepSubnet } from './sweep.ts';
 
@@ -40,10 +39,8 @@ export async function sweepServed(
     return [{ vrf, cidr, device }];
   });
 
-  // An empty report shows whether the service accepts sightings, before any probe is sent.
-  await hosts.reportSightings(host, {}).catch((error: unknown) => {
-    throw isUnsupported(error) ? new PoolError('usage', UNSUPPORTED) : error;
-  });
+  // An empty report shows whether the token may report, before any probe is sent.
+  await hosts.reportSightings(host, {});
 
   const found: Device[] = [];
   for (const { vrf, cidr, device } of targets) {

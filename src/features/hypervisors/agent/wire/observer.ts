@@ -5,13 +5,12 @@
  */
 
 import { type Device, MAX_SIGHTINGS } from '../../../../api/schemas/sightings.ts';
-import { ApiError } from '../../../../client/client.ts';
 import type { HostsClient } from '../../../../client/hosts.ts';
 import { isIn } from '../../dnsmasq/datagrams.ts';
 import type { TextLog } from '../../../../base/text-log.ts';
 import { sleep } from '../../../../base/timing/retry.ts';
 import { readNeighbors } from '../../../../base/linux/neighbors.ts';
-import { Ledger, REPEAT_MS } from './ledger.ts';
+import { Ledger } from './ledger.ts';
 import { probe } from './probe.ts';
 import { type ObservedSegment, type Survey, Surveyor } from './survey.ts';
 
@@ -49,14 +48,13 @@ export class Observer {
         await sleep(CONNECTION_POLL_MS, signal);
         continue;
       }
-      const error = await this.round().then(
+      const problem = await this.round().then(
         () => undefined,
-        (cause: unknown) => cause as Error,
+        (error: unknown) => (error as Error).message,
       );
-      const problem = error && (isUnsupported(error) ? UNSUPPORTED : error.message);
       if (problem !== undefined && problem !== logged) log.warn(`Cannot report the addresses in use. ${problem}`);
       logged = problem;
-      await sleep(problem === UNSUPPORTED ? REPEAT_MS : ROUND_MS, signal);
+      await sleep(ROUND_MS, signal);
     }
   }
 
@@ -94,13 +92,6 @@ export class Observer {
       );
     }
   }
-}
-
-export const UNSUPPORTED = 'The service is of an earlier release, which takes no such reports: upgrade it';
-
-/** Whether the service does not know the route for sightings. */
-export function isUnsupported(error: unknown): boolean {
-  return error instanceof ApiError && error.status === 404 && error.code !== 'host_not_found';
 }
 
 function isOn({ vrf, cidr }: Survey['attachments'][number], device: Device): boolean {

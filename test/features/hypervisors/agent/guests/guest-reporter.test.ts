@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { GuestReporter } from '../../../../../src/features/hypervisors/agent/guests/guest-reporter.ts';
-import { ApiError } from '../../../../../src/client/client.ts';
 
 /** A reporter with stopped VMs. A round takes 10 s by default, and resolves with the reports that it has sent. */
 function startReporter(t: TestContext, count: number) {
@@ -10,7 +9,7 @@ function startReporter(t: TestContext, count: number) {
   const entryOf = (n: number) => ({ vrf: 'default', ip: `10.9.${n >> 8}.${n & 255}`, mac: '52:54:00:00:00:01' });
   const all = Array.from({ length: count }, (_, n) => ({ id: `vm${n}`, state: 'stopped', dhcp: [entryOf(n)] }));
   const reports = [];
-  const service = { isDown: false, isHung: false, isOld: false, calls: 0 };
+  const service = { isDown: false, isHung: false, calls: 0 };
   const records = { all, changes: 0 };
   const expiries = [];
   const segment = { binding: {}, faults: [], includes: () => false, expiries: () => expiries };
@@ -21,9 +20,6 @@ function startReporter(t: TestContext, count: number) {
         service.calls++;
         if (service.isDown) throw new Error('down');
         if (service.isHung) await new Promise(() => undefined);
-        if (service.isOld && report.addresses.some(({ external }) => external)) {
-          throw new ApiError({ status: 400, code: 'invalid_request', error: 'Unknown field', details: {} });
-        }
         reports.push(report);
       },
     },
@@ -97,15 +93,12 @@ describe('the reports about guests', () => {
     assert.ok(service.calls >= 10 && service.calls < 30, `${service.calls} calls`);
   });
 
-  it("an agent reports which addresses are served by the router's DHCP server, and omits this field for an older service", async (t) => {
-    const { book, records, service, round } = startReporter(t, 1);
+  it("an agent reports which addresses are served by the router's DHCP server", async (t) => {
+    const { book, records, round } = startReporter(t, 1);
     book.userOf = () => ({ ...records.all[0], view: { vm: { nics: [] } } });
     Object.assign(book.segments[0], { isLeftToRouter: () => true, nameFaultAt: () => undefined });
     const sent = async () => (await round()).map(({ addresses: [{ guest, external }] }) => [guest, external]);
     assert.deepEqual(await sent(), [['stopped', true]]);
-    service.isOld = true;
-    records.all[0].state = 'running';
-    assert.deepEqual(await sent(), [['running', undefined]]);
   });
 
   it('if an agent refuses a VM start while the service is down, it reports the refusal when the service returns', async (t) => {

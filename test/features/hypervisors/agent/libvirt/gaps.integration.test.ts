@@ -269,7 +269,7 @@ describe('a Defined event between the two hooks of a migration', () => {
 });
 
 describe('a managed save of a new VM, before any event has reached the agent', () => {
-  it('a new VM resumes from a libvirt managed save even if the service rejects requests for address history', async (t) => {
+  it('a new VM resumes from a libvirt managed save without a search of the address history', async (t) => {
     const { app, hv2 } = await start(t);
     const { handler } = app;
     t.mock.method(app, 'handler', (request, response) =>

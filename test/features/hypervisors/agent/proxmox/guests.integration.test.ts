@@ -165,12 +165,12 @@ describe('with the hookscript alone', () => {
     assert.equal(fullest.name, 'lan');
   });
 
-  it("the Proxmox agent advises an upgrade if the service is too old to keep a guest's static address from being allocated to other VMs", async (t) => {
+  it("the Proxmox agent reports that a guest's static address is unprotected if a proxy refuses its list of guests as too large", async (t) => {
     const { admin, pve1 } = await start(t, { all_guests: false });
     const { report } = HostsClient.prototype;
-    const older = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
+    const proxy = t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
       if (body.inventory) {
-        throw new ApiError({ status: 400, details: {}, error: 'inventory is unknown', code: 'invalid_request' });
+        throw new ApiError({ status: 413, details: {}, error: 'Too large', code: 'unknown' });
       }
       return report.call(this, host, body, options);
     });
@@ -180,25 +180,11 @@ describe('with the hookscript alone', () => {
     pve1.root.defineContainer(201, veth(3, 'ip=192.0.2.1/24'));
     assert.equal(await problems(), '');
     pve1.root.defineContainer(200, veth(2, 'ip=10.9.0.2/29'));
-    assert.match(await problems(), /10\.9\.0\.2 .*Upgrade/);
-    older.mock.restore();
+    assert.match(await problems(), /10\.9\.0\.2, .*1 MiB/);
+    proxy.mock.restore();
     assert.equal(await problems(), '');
   });
 
-  it('the Proxmox agent still reports guests\' static addresses if an older service rejects the "skipped" field of its report', async (t) => {
-    const { admin, pve1 } = await start(t, { all_guests: false });
-    const { report } = HostsClient.prototype;
-    t.mock.method(HostsClient.prototype, 'report', function (host, body, options) {
-      if (body.inventory?.some((guest) => 'skipped' in guest)) {
-        throw new ApiError({ status: 400, details: {}, error: 'skipped is unknown', code: 'invalid_request' });
-      }
-      return report.call(this, host, body, options);
-    });
-    // The site has a template, which the agent skips.
-    pve1.root.defineContainer(200, veth(2, 'ip=10.9.0.2/29'));
-    await pve1.pass();
-    assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
-  });
 
   it('a Proxmox VM is allocated the static address in its ipconfig0, and cannot start if that address is taken, excluded, or in another subnet', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });

@@ -1,9 +1,7 @@
 // What an agent with keep_dhcp decides about addresses outside the range. router.integration.test.ts has the real programs.
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { Segment } from '../../../../../src/features/hypervisors/agent/segment.ts';
 import type { Binding } from '../../../../../src/features/hypervisors/agent/settings.ts';
-import { ReplyFilter } from '../../../../../src/features/hypervisors/agent/shared-dhcp/reply-filter.ts';
 import { checkKeepDhcp } from '../../../../../src/cli/doctor/keep-dhcp.ts';
 import { eventually } from '../../../../support/until.ts';
 import { startLan } from '../service.ts';
@@ -69,14 +67,6 @@ describe('an address outside the range', () => {
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
 
-  it("an agent that shares a LAN with a router's DHCP advises upgrading a service that is too old to report which address ranges ippool allocates from", () => {
-    const segment = new Segment({ keep_dhcp: true }, {}, {});
-    segment.setNetworks({ networks: [{ cidr: OFFICE.cidr, gateway: null }], problems: [] });
-    const entry = { vrf: 'default', ip: '10.1.0.37', mac: macOf(1) };
-    assert.equal(segment.isLeftToRouter([entry], entry), false);
-    const replies = new ReplyFilter({ book: { segments: [segment] }, records: () => ({ all: [] }) });
-    assert.match(replies.statusOf(segment).problem, /Upgrade the service/);
-  });
 });
 
 describe('doctor and keep_dhcp', () => {
