@@ -89,17 +89,9 @@ describe('warnings about names', () => {
     assert.deepEqual(warningIn(added).match(/'.*?'/g), ["'db.dev'", "'dev'"]);
   });
 
-  it('allocating an address warns if no DNS zone is configured for its PTR record, or if an agent is too old to serve its DNS aliases', async () => {
-    const { api, patch, warningFor, limit } = await start();
+  it('allocating an address warns if no DNS zone is configured for its PTR record', async () => {
+    const { warningFor } = await start();
     assert.match(await warningFor({ ptr: 'mx.example.org' }), /--dns-zones/);
-    await patch('/networks/lan', { unique_mac: true });
-    const report = { bindings: [{ networks: ['lan'] }] };
-    await api.put('/api/v1/hosts/new').set('X-Agent-Version', '0.2.0').send(report);
-    assert.equal(await warningFor({ aliases: ['www'] }), '');
-    await api.put('/api/v1/hosts/hv1').send(report);
-    assert.match(await warningFor({ aliases: ['www'] }), /on hv1 is too old/);
-    limit({ networks: new Set(['default']) });
-    assert.match(await warningFor({ aliases: ['www'] }), /on a host is too old/);
   });
 
   it("changing only a VM's PTR name warns if no DNS zone is configured for it", async () => {

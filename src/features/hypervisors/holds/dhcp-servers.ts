@@ -58,9 +58,7 @@ export function growthProblems(network: Network, report: HostReported): string[]
   if (needs?.length === 0 || !reservationIndex.fromGrowth.some(isAddedRange)) return [];
   const cause = `The added range of ${cidrText} stays reserved until`;
   if (needs) return [`${cause} dnsmasq is restarted on this host`];
-  return [
-    `${cause} this host reports that it serves it. ${remedy}. If the agent is older than the service, upgrade it`,
-  ];
+  return [`${cause} this host reports that it serves it. ${remedy}`];
 }
 
 function reportedNeeds(report: HostReported | undefined, { id, cidrText }: Network): DhcpServer['needs'] {

@@ -1,12 +1,11 @@
 import { limitWarnings, WARNING_LIMITS } from '../../../api/values/warning-limits.ts';
 import { finish, type Steps } from '../../../base/collections/steps.ts';
-import { dhcpObstacleOf, type GuestNetwork, nicIn } from '../guest/dhcp.ts';
+import { dhcpObstacleOf } from '../guest/dhcp.ts';
 import { describeNic } from '../guest/guest.ts';
 import {
   conflictsOf,
   defaultNicOf,
   hasFamily,
-  interfaceSettingsOf,
   isPrimary,
   offersDefault,
 } from '../guest/settings.ts';
@@ -17,10 +16,10 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { networkIdsOf } from '../../../core/engine/commit/network-events.ts';
-import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
+import { type Scope } from '../../../core/engine/scope/scope.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
 import { NameWarnings } from './name-warnings.ts';
-import { DHCP_ONLY, networkWarningsOf } from './network-warnings.ts';
+import { networkWarningsOf } from './network-warnings.ts';
 import { DryRunState, type GuestState } from './preview.ts';
 import { primaryIndexOf } from './primary.ts';
 import type { Vm, VmAddress, VmNic } from './vm.ts';
@@ -32,9 +31,6 @@ import type { NameCheckOptions } from './name-check.ts';
 const CHECK = 100;
 /** The cost of previewing an event. */
 const PREVIEW = 20;
-
-/** The settings that old agents ignore. An agent is old if it reports no version. */
-const NEWER_SETTINGS = ['gateway_on_link', 'point_to_point', 'search_domains', 'ntp_servers', ...DHCP_ONLY] as const;
 
 interface GuestWarningsOptions extends NameCheckOptions, WordSources {
   readonly growth: GrowthGuard;
@@ -163,7 +159,7 @@ export class GuestWarnings {
     const texts: string[] = [];
     for (const id of networks) {
       const network = state.network(id);
-      if (network) texts.push(...this.#ofNetwork(scope, network).map((text) => `${network.cidrText}: ${text}`));
+      if (network) texts.push(...networkWarningsOf(network).map((text) => `${network.cidrText}: ${text}`));
       yield CHECK;
     }
     for (const vmId of vms) {
@@ -178,27 +174,11 @@ export class GuestWarnings {
     return texts;
   }
 
-  #ofNetwork(scope: Scope, network: Network): string[] {
-    const texts = networkWarningsOf(network);
-    if (!isForDhcp(network)) return texts;
-    const newer = newerSettingsIn(guestNetworkOf(network)).join(', ');
-    const old = newer ? [...this.#options.hosts.all.keys()].filter((name) => this.#hasOldAgent(name, network)) : [];
-    if (old.length === 0) return texts;
-    const which = isLimited(scope) ? 'a host' : `${old.slice(0, 3).join(', ')}${old.length > 3 ? ', and others' : ''}`;
-    return [...texts, `The agent on ${which} is too old to send ${newer}: upgrade it`];
-  }
-
   #ofVm({ id, nics, host = '' }: Vm): string[] {
     const texts = nics.flatMap((nic) =>
       problemsOf(nic).map((text) => `${id}${nic.name && `, NIC ${nic.name}`}: ${text}`),
     );
     texts.push(...this.#ofDefaultRoutes(nics, host).map((text) => `${id}: ${text}`));
-    const isServedByOld = nics.some(({ addresses }) =>
-      addresses.some(({ network }) => this.#hasOldAgent(host, network)),
-    );
-    if (isServedByOld && primaryIndexOf(nics) !== -1) {
-      texts.push(`${id}: The agent on ${host} is too old to give only the primary NIC a default route: upgrade it`);
-    }
     return texts;
   }
 
@@ -236,11 +216,6 @@ export class GuestWarnings {
     if (!isForDhcp(network) || obstacleOf(network) !== undefined) return false;
     return !hosts.all.has(host) || hosts.serves(host, network.id);
   }
-
-  #hasOldAgent(host: string, { id }: Network): boolean {
-    const { hosts } = this.#options;
-    return hosts.serves(host, id) && hosts.all.get(host)?.report.version === undefined;
-  }
 }
 
 function problemsOf({ addresses, mac }: VmNic): string[] {
@@ -273,17 +248,4 @@ function isFixed({ allocation, replacedBy }: VmAddress): boolean {
 /** Returns why DHCP cannot serve a network that is meant for DHCP, or undefined if there is no such problem. */
 function obstacleOf(network: Network): string | undefined {
   return isForDhcp(network) ? dhcpObstacleOf(guestNetworkOf(network)) : undefined;
-}
-
-/** Returns the settings of a network that an old agent does not send to guests. */
-function newerSettingsIn(network: GuestNetwork): string[] {
-  const fields = NEWER_SETTINGS.filter((field) => network[field]);
-  if (network.cidr.family === 6) return fields;
-  return [
-    ...fields,
-    ...(network.cidr.prefixLength === 31 ? ['the broadcast address of a /31'] : []),
-    ...(network.routes && interfaceSettingsOf(nicIn(network)).onLink.length > 0
-      ? ['next hops outside the network']
-      : []),
-  ];
 }

@@ -163,10 +163,6 @@ export class DnsNameCheck {
       this.#checkName('alias', alias, network);
       yield CHECK;
     }
-    for (const network of networks) {
-      this.#checkAgents(network);
-      yield this.#options.hosts.all.size;
-    }
 
     yield* this.#checkDisplaced(vmsByAlias, new Set([...networks].map((network) => this.#spaceOf(network).domain)));
   }
@@ -177,18 +173,6 @@ export class DnsNameCheck {
       ({ network, allocation }) =>
         allocation.attributes.meta?.aliases?.includes(alias) && this.#qualify(alias, network),
     );
-  }
-
-  /** Warns about agents that ignore aliases, which are the agents that report no version. */
-  #checkAgents({ id }: Network): void {
-    const { hosts } = this.#options;
-    for (const [name, { report }] of hosts.all) {
-      if (report.version === undefined && hosts.serves(name, id)) {
-        this.#texts.add(
-          `The agent on ${isLimited(this.#scope) ? 'a host' : name} is too old to serve aliases: upgrade it`,
-        );
-      }
-    }
   }
 
   *#checkDisplaced(vmsByAlias: ReadonlyMap<string, string>, domains: ReadonlySet<string | undefined>): Steps {

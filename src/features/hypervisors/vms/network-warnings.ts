@@ -4,7 +4,7 @@ import { isForDhcp, type NetworkSettings } from '../../../core/pool/network/netw
 import type { Network } from '../../../core/pool/network/network.ts';
 import { guestNetworkOf } from './guest-settings.ts';
 
-export const DHCP_ONLY = ['dhcp_lease_seconds', 'boot_server', 'boot_file', 'boot_file_uefi'] as const;
+const DHCP_ONLY = ['dhcp_lease_seconds', 'boot_server', 'boot_file', 'boot_file_uefi'] as const;
 
 /**
  * Returns warnings about network settings that do not reach the guests, or that put them at risk. Each warning has a cause and a remedy.

@@ -49,7 +49,7 @@ export class Silences {
   }
 }
 
-/** Whether an agent omits the silence of a paused guest. Proxmox's files do not show a pause, and agents before 0.7.0 do not look for one. */
-function seesPauses({ report: { version = '', inventory } }: Host): boolean {
-  return inventory === undefined && version.localeCompare('0.7', 'en', { numeric: true }) >= 0;
+/** Whether an agent omits the silence of a paused guest. Proxmox's files do not show a pause. */
+function seesPauses({ report: { inventory } }: Host): boolean {
+  return inventory === undefined;
 }

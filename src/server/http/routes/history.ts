@@ -8,7 +8,6 @@ import { invalidAddressError } from '../../../core/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../../features/ipam/history/history.ts';
 import { auditText } from '../../../api/wording/audit-text.ts';
 import { parseCursor, respondList, pageRequestOf, toSlices } from '../pagination.ts';
-import { isFirstClient } from '../requests/earlier-client.ts';
 import { scopeOf } from '../access.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import { viewHistory } from '../views/history-view.ts';
@@ -44,7 +43,7 @@ export function historyHandlers({ history }: Services, callerIds: CallerIds): Ha
       const entries = history.audit(scope, { ...rest, networks, after });
       const selection = pageRequestOf(ctx, limit, DEFAULT_LIMIT);
       // Details default to text only in an array, because go-ipam's clients expect text and never request NDJSON.
-      const isText = (details ?? (selection.lines || isFirstClient(ctx) ? 'object' : 'text')) === 'text';
+      const isText = (details ?? (selection.lines ? 'object' : 'text')) === 'text';
       const view = ({ id, event }: Recorded) => {
         const entry = viewEntry({ id: callerIds.show(scope, id), event });
         return isText ? { ...entry, details: auditText(entry) } : entry;

@@ -119,21 +119,6 @@ describe('the response that accepts a setting', () => {
     }
   });
 
-  it('changing a setting that older agents cannot send to guests returns a warning, which names their hosts unless the token is limited', async () => {
-    const { api, patch, put, limit } = await startVmSite();
-    await patch('/networks/lan', { unique_mac: true });
-    const report = { bindings: [{ networks: ['lan'] }] };
-    await api.put(`${V1}/hosts/old`).send(report);
-    await api.put(`${V1}/hosts/new`).set('X-Agent-Version', '0.2.0').send(report);
-    const warningOf = async (body: object) => (await patch('/networks/lan', body)).headers.warning ?? '';
-    assert.equal(await warningOf({ mtu: 1400 }), '');
-    assert.match(await warningOf({ ntp_servers: ['10.9.0.123'] }), /agent on old is too old to send ntp_servers/);
-    const nics = [nic('eth0', { mac: 'auto', primary: true }), nic('eth1', { networks: ['wan'] })];
-    assert.match((await put('a', { host: 'old', nics })).headers.warning ?? '', /agent on old .* primary NIC/);
-    assert.equal((await put('b', { host: 'new', nics })).headers.warning, undefined);
-    limit({ networks: new Set(['default']) });
-    assert.match(await warningOf({ search_domains: ['a.test'] }), /agent on a host is/);
-  });
 });
 
 describe('a declared NIC', () => {

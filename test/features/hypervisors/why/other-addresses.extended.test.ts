@@ -200,14 +200,12 @@ describe('a guest that does not answer', () => {
     });
   }
 
-  it('a silent guest stays a note on Proxmox and under an agent of 0.6.0, which cannot see a pause', async (t) => {
+  it('a silent guest stays a note on Proxmox, which cannot see a pause', async (t) => {
     const { hv1, tell, checkAfter } = await startSilent(t);
-    const older = hv1.client.hosts.as({ ...machineOf(1), version: '0.6.0' });
     await tell(SILENT);
     const report = { bindings: [{ networks: ['office'] }], reports_guests: true };
-    assert.equal(await checkAfter(60, () => older.report('hv1', report)), 'exit 0');
-    assert.match(await checkAfter(0), /^warning guest_silent/);
-    assert.equal(await checkAfter(0, () => hv1.report({ ...report, inventory: [] })), 'exit 0');
+    assert.equal(await checkAfter(60, () => hv1.report({ ...report, inventory: [] })), 'exit 0');
+    assert.match(await checkAfter(0, () => hv1.report(report)), /^warning guest_silent/);
   });
 
   it('a guest that has never answered stays a note, whose advice finds its real address', async (t) => {
