@@ -41,6 +41,13 @@ export async function assertSameAnswersAfterRestore({ at, answers }: Recorded, d
 async function assertContinues(url: string, answers: Answers): Promise<void> {
   await assertAnswers(url, answers);
   await assertAllocates(url, answers);
+  await assertStoresLifetime(url);
+}
+
+/** The allocation of vm-run.sh needs the format of 0.4.0, to which a cluster must have raised an older log before it became ready. */
+async function assertStoresLifetime(url: string): Promise<void> {
+  const { status, body } = await call(url, 'POST', '/ip/allocate', { network: 'web', vm_id: 'micro', lifetime: 'run' });
+  assert.deepEqual([status, body.lifetime], [201, 'run'], JSON.stringify(body));
 }
 
 async function assertAnswers(url: string, answers: Answers): Promise<void> {

@@ -173,16 +173,22 @@ export class Compactor {
   }
 
   #endSegment(): void {
-    const { replica, fence, commonFormat } = this.#options;
-    const { number, format } = replica;
-    const open = replica.segments.at(-1);
-    if (!open || this.#ending === number) return;
+    const { number } = this.#options.replica;
+    if (this.#ending === number) return;
     this.#ending = number;
-    const next = numbered(SEGMENT, number + 1);
-    this.#change({
+    this.beginNextSegment().catch(() => (this.#ending = 0));
+  }
+
+  /** Begins a segment in the newest format that all nodes know, unless another node has begun one meanwhile. */
+  async beginNextSegment(): Promise<void> {
+    const { replica, fence, commonFormat } = this.#options;
+    const open = replica.segments.at(-1);
+    if (!open) return;
+    const next = numbered(SEGMENT, open.number + 1);
+    await this.#change({
       when: [[next, undefined], open.isStored],
-      put: [[next, segmentText(fence.word, Math.max(format, commonFormat()))]],
-    }).catch(() => (this.#ending = 0));
+      put: [[next, segmentText(fence.word, Math.max(replica.format, commonFormat()))]],
+    });
   }
 
   async #archive(segment: LogSegment): Promise<void> {
@@ -229,7 +235,7 @@ export class Compactor {
     all: Iterable<T>,
     written?: (items: readonly T[], chunk: number) => void,
   ) {
-    // An earlier release knows no limit, and may archive a segment of its format at the same time. Both nodes must write equal chunks.
+    // Two nodes may archive a segment at the same time, and must write equal chunks. 1.2.0 applies no limit to a segment of an older format.
     const isLimited = supports({ sharedFormat: segmentFormatOf(begins) }, 'subnets');
     const maxBytes = isLimited ? this.#options.engine.maxDocumentBytes : undefined;
     let chunks = 0;

@@ -1,5 +1,5 @@
 import { PoolError } from '../../../base/errors.ts';
-import { NEWEST } from '../../../core/store/formats.ts';
+import { FORMATS, NEWEST } from '../../../core/store/formats.ts';
 import type { Document } from './engine.ts';
 
 /**
@@ -7,6 +7,12 @@ import type { Document } from './engine.ts';
  * never changes once it is released. Each segment names its own: a new one is used only after all nodes know it.
  */
 export const FORMAT: number = NEWEST.log;
+
+/**
+ * The oldest format in which this version writes. It reads every older one, but raises the log before its first commit, so that no use
+ * case has to work without the fields of this format.
+ */
+export const OLDEST_WRITTEN: number = FORMATS.subnets.log;
 
 /** Returns the value of the document that begins a segment. @param word the fence word of the process that writes it */
 export function segmentText(word: string, format: number): string {

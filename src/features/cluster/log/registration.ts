@@ -23,6 +23,8 @@ export interface RegistrationOptions extends Pick<
 > {
   /** The newest format that this version knows. */
   readonly format: number;
+  /** The oldest format in which this version writes. */
+  readonly oldestFormat: number;
   /** Returns the last segment that has ended on this node, with its digest. */
   readonly ending: () => SegmentEnding | undefined;
 }
@@ -57,7 +59,7 @@ export class Registration {
    * `slowest` was the time on the slowest clock. Until the first poll, both are this machine's time.
    */
   #looked: { readonly at: number; readonly most: number; readonly slowest: number };
-  #commonFormat = 1;
+  #commonFormat: number;
   /**
    * When a poll last found a node that prevents raising `#commonFormat`, or initially when this node started. The format is raised only
    * once `RAISE_MS` have passed since then.
@@ -77,6 +79,7 @@ export class Registration {
     const at = options.clock();
     this.#looked = { at, most: own, slowest: own };
     this.#limited = at;
+    this.#commonFormat = options.oldestFormat;
   }
 
   /**
@@ -129,6 +132,32 @@ export class Registration {
     }
   }
 
+  /**
+   * Waits until every registered node knows the oldest format in which this one writes. A killed node stays registered for a while.
+   *
+   * @throws PoolError `data_mismatch` when an older node is still running
+   */
+  async withoutOlderNodes(): Promise<void> {
+    const { oldestFormat, log } = this.#options;
+    const firstSeen = new Map<string, number>();
+    for (;;) {
+      await this.poll();
+      const older = [...this.#others].filter(([, { format = 1 }]) => format < oldestFormat);
+      if (older.length === 0) return;
+
+      for (const [name, { position }] of older) {
+        const node = textIn(NODE, name);
+        if (!firstSeen.has(name)) {
+          firstSeen.set(name, position);
+          log('warn', { node }, 'a node of an old release was registered recently: waiting for it to exit');
+        } else if (firstSeen.get(name) !== position) {
+          throw olderNodeError(node);
+        }
+      }
+      await sleep(POLL_INTERVAL_MS);
+    }
+  }
+
   /** Reads what the other nodes publish. */
   async poll(): Promise<void> {
     const { engine, node, self, clock } = this.#options;
@@ -145,7 +174,8 @@ export class Registration {
     }
     this.#others = others;
     this.#hasPolled = true;
-    const format = Math.min(this.#options.format, ...[...others.values()].map((other) => other.format ?? 1));
+    const known = Math.min(this.#options.format, ...[...others.values()].map((other) => other.format ?? 1));
+    const format = Math.max(known, this.#options.oldestFormat);
     if (format <= this.#commonFormat) this.#limited = clock();
     if (format < this.#commonFormat || clock() - this.#limited > RAISE_MS) this.#commonFormat = format;
     this.#compareClocks();
@@ -237,6 +267,11 @@ function factsIn({ value }: Document): Facts {
   } catch {
     return {};
   }
+}
+
+function olderNodeError(node: string): PoolError {
+  const why = `Node ${node} runs a release before 0.4.0, which cannot share a cluster with this one`;
+  return new PoolError('data_mismatch', `${why}. Stop all nodes of that release, or first upgrade them to 1.2.0`, { node });
 }
 
 function inUseError(document: Document): PoolError {

@@ -10,7 +10,7 @@ import { ConsistencyChecker } from './consistency-checker.ts';
 import type { Document, DocumentView } from './engine.ts';
 import { Fence, FenceLost } from './fence.ts';
 import { LogFollower } from './follower.ts';
-import { FORMAT, segmentText } from './format.ts';
+import { FORMAT, OLDEST_WRITTEN, segmentText } from './format.ts';
 import { LogHistory } from './history.ts';
 import { Compactor } from './compactor.ts';
 import { applyAll, applyParts, readAll, readParts } from './load.ts';
@@ -56,6 +56,7 @@ const DISPUTED = "two nodes have different states: restart the node whose state 
 export class LogStore implements ReplicatedStore {
   readonly #options: LogStoreOptions;
   readonly #timeoutMs: number;
+  readonly #oldestFormat: number;
   readonly #fence: Fence;
   readonly #replica: Replica;
   readonly #follower: LogFollower;
@@ -79,6 +80,7 @@ export class LogStore implements ReplicatedStore {
     const { engine, node, reducers, word, format = FORMAT, timeLimits = TIME_LIMITS } = options;
     this.#options = options;
     this.#timeoutMs = timeLimits.commitMs;
+    this.#oldestFormat = Math.min(OLDEST_WRITTEN, format);
     const common = { ...options, timeLimits, fatal: (error: PoolError): void => this.#die(error) };
 
     this.#consistency = new ConsistencyChecker(() => this.#registration.endings);
@@ -107,7 +109,7 @@ export class LogStore implements ReplicatedStore {
       catchUp: () => this.#follower.catchUp(),
     });
 
-    this.#registration = new Registration({ ...common, format, ending: () => this.#consistency.last });
+    this.#registration = new Registration({ ...common, format, oldestFormat: this.#oldestFormat, ending: () => this.#consistency.last });
     this.#compactor = new Compactor({
       ...common,
       fence: this.#fence,
@@ -160,6 +162,7 @@ export class LogStore implements ReplicatedStore {
     const started = clock();
     await retryAtStart(this.#options, () => engine.open(readsOnly));
     if (!readsOnly) await retryAtStart(this.#options, () => this.#registration.alone());
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#registration.withoutOlderNodes());
     if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.take());
     await retryAtStart(this.#options, () => this.#registration.poll());
     if (!readsOnly) await retryAtStart(this.#options, () => this.#beginLog());
@@ -174,6 +177,7 @@ export class LogStore implements ReplicatedStore {
     if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken the fence meanwhile
     this.#state = 'open';
     await (readsOnly ? this.#compactor.close() : retryAtStart(this.#options, () => this.#compactor.open()));
+    if (!readsOnly) await retryAtStart(this.#options, () => this.#raiseFormat());
     this.#heartbeat = setInterval(() => this.#beat(), HEARTBEAT_MS).unref();
     log('info', { revision: position, ms: Math.round(clock() - started) }, 'the state of the cluster is loaded');
   }
@@ -261,6 +265,14 @@ export class LogStore implements ReplicatedStore {
       when: [[first, undefined]],
       put: [[first, segmentText(this.#fence.word, format)]],
     });
+  }
+
+  /** Brings a log from before 0.4.0 to a format in which this version writes. */
+  async #raiseFormat(): Promise<void> {
+    while (this.#state === 'open' && this.#replica.format < this.#oldestFormat) {
+      await this.#compactor.beginNextSegment();
+      await this.#follower.catchUp();
+    }
   }
 
   #receive(document: Document): void {

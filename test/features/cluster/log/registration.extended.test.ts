@@ -23,6 +23,7 @@ async function place(t: TestContext, { others = ['one', 'two'], age = 0 } = {}) 
     node: 'me',
     self: { name: 'me', hasEnded: () => false },
     format: 1,
+    oldestFormat: 1,
     ending: () => undefined,
     now: () => machine.now,
     clock: () => machine.elapsed,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolError } from '../../../../../src/base/errors.ts';
-import { FORMAT, segmentFormatOf } from '../../../../../src/features/cluster/log/format.ts';
+import { FORMAT, OLDEST_WRITTEN, segmentFormatOf } from '../../../../../src/features/cluster/log/format.ts';
 import type { LogStoreOptions } from '../../../../../src/features/cluster/log/options.ts';
 import { noted, NoteReducer } from '../../../../core/store/note-reducer.ts';
 import { withoutThreads } from './virtual-time.ts';
@@ -15,7 +15,40 @@ const next: Partial<LogStoreOptions> = {
   formatOfEvent: ({ type }) => (type.startsWith('note_') ? FORMAT + 1 : 1),
 };
 
+const ancient: Partial<LogStoreOptions> = { format: OLDEST_WRITTEN - 1 };
+
 describe('formats', () => {
+  it('a node refuses to start beside a running node from before 0.4.0, which keeps serving', async () => {
+    const cluster = new Cluster(4);
+    const { time } = cluster;
+    await time.run(async () => {
+      const old = cluster.start('n1', ancient);
+      await time.pass(1000);
+      cluster.start('n2');
+      await time.pass(7000);
+      assert.deepEqual(cluster.ends, ['n2: data_mismatch']);
+      assert.deepEqual([old.isOpen, old.store.sharedFormat], [true, ancient.format]);
+    });
+  });
+
+  it('nodes wait for the registration of a killed node from before 0.4.0 to expire, and raise the format before they are ready', async () => {
+    const cluster = new Cluster(5);
+    const { time } = cluster;
+    await time.run(async () => {
+      const old = cluster.start('n1', ancient);
+      await time.pass(1000);
+      cluster.remove(old);
+      const nodes = [cluster.start('n2'), cluster.start('n3')];
+      await time.pass(() => nodes.every(({ isOpen, isKilled }) => isOpen || isKilled));
+      assert.deepEqual(cluster.ends, []);
+      // Not the newest format, because a node of 1.2.0 may still join.
+      assert.deepEqual(
+        nodes.map(({ store }) => store.sharedFormat),
+        [OLDEST_WRITTEN, OLDEST_WRITTEN],
+      );
+    });
+  });
+
   it("an old node that was suspended during the cluster's format upgrade stops on waking, before it applies or acknowledges anything", async () => {
     const cluster = new Cluster(2);
     const { time } = cluster;
