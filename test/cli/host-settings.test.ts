@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { parseJoinSecret } from '../../src/api/joining/join-secret.ts';
 import type { HostSettings } from '../../src/api/schemas/hosts.ts';
-import { MemoryStore } from '../../src/core/store/memory.ts';
 import { startLan } from '../features/hypervisors/agent/service.ts';
 import { Hypervisor } from '../features/hypervisors/agent/site.ts';
 import { ippool } from './in-process.ts';
@@ -36,14 +35,6 @@ describe('the settings of hosts', () => {
     const off = { filter: 'off', keep_dhcp: false };
     assert.deepEqual(await settingsOf('hv1'), [off]);
     assert.deepEqual(await settingsOf('pve1', { hypervisor: 'proxmox' }), [{ ...off, all_guests: false }]);
-  });
-
-  it("the settings that a hypervisor's agent reports are stored only once all nodes of the cluster support that data format", async (t) => {
-    const store = Object.assign(new MemoryStore(), { sharedFormat: 10 });
-    const { report } = await start(t, { store });
-    assert.equal((await report('hv1', { lan: STRICT })).networks[0].settings, undefined);
-    store.sharedFormat = 11;
-    assert.deepEqual((await report('hv1', { lan: STRICT })).networks[0].settings, STRICT);
   });
 
   it("host list shows each hypervisor's setup flags with -o wide, but not in the default or CSV output", async (t) => {

@@ -5,14 +5,11 @@ import {
   resolveReservation,
   type ReservationSpec,
 } from '../pool/decide/reservation.ts';
-import { invalid, PoolError } from '../../base/errors.ts';
+import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
-import type { ReservationAdded } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { reservationOf } from '../pool/events/event-records.ts';
 import { isForNobody, type Reservation } from '../pool/reservation/reservation.ts';
-import { reservationKindOf } from '../pool/reservation/reservation-kind.ts';
-import { supports } from '../store/formats.ts';
 import { newId } from '../engine/id.ts';
 import { decideIf, type Precondition } from '../engine/commit/precondition.ts';
 import type { Rooms } from '../engine/limits/rooms.ts';
@@ -21,7 +18,6 @@ import type { Transactions } from '../engine/commit/transactions.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
 import { reservedWithoutOwner } from './hidden-owners.ts';
 import type { Core } from '../engine/core.ts';
-import type { ReadOnlyStore } from '../store/store.ts';
 import type { Span } from '../../base/collections/span.ts';
 import { reservationWarningOf } from './reservation-warning.ts';
 
@@ -58,15 +54,13 @@ export class Reservations {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #rooms: Rooms;
-  readonly #store: ReadOnlyStore;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, rooms, store, random }: Core) {
+  constructor({ pool, transactions, visibility, rooms, random }: Core) {
     this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#rooms = rooms;
-    this.#store = store;
     this.#random = random;
   }
 
@@ -96,7 +90,7 @@ export class Reservations {
     return this.#resolve(scope, text, id, vrf);
   }
 
-  /** Reserves addresses. @throws PoolError as {@link decideReserve} and {@link forOlderNodes} */
+  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
   add(scope: Scope, text: string, request: NewReservation, vrf?: string): Promise<LocatedReservation> {
     const { ttl, id = newId('res', this.#random), ...spec } = request;
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
@@ -110,8 +104,7 @@ export class Reservations {
           field: 'expires_at',
         });
       }
-      const [decided] = decideReserve(network, id, { ...spec, expires_at }, origin);
-      const event = supports(this.#store, 'kinds') ? decided : forOlderNodes(decided);
+      const [event] = decideReserve(network, id, { ...spec, expires_at }, origin);
       return { events: [event], result: { network, reservation: reservationOf(network, event) } };
     });
   }
@@ -179,17 +172,6 @@ export class Reservations {
   #idOf(scope: Scope, text: string, vrf: string | undefined): () => string {
     return () => this.#visibility.resolveNetwork(scope, text, vrf).id;
   }
-}
-
-/**
- * Removes the `kind` from the event, because older nodes of a cluster infer the kind from the text of the reason. Refuses a reason that
- * those nodes would mistake for the reason of a reservation that ippool itself has made.
- *
- * @throws PoolError `invalid_request`
- */
-function forOlderNodes({ kind: _, ...event }: ReservationAdded): ReservationAdded {
-  if (!['hold', 'added_range', 'former_end'].includes(reservationKindOf(event))) return event;
-  throw invalid('reason', "older nodes of this cluster would mistake it for one of ippool's own. Use other words");
 }
 
 /** Returns what an earlier request with the same idempotency key has reserved. @throws PoolError if that is another range */

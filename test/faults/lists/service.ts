@@ -116,7 +116,7 @@ export class Service {
 
   /** As `POST /reconcile` with a complete list. A refusal has the same findings as a response. */
   async send(scope, host: string, live, network: string | undefined, claims: object) {
-    const list = liveListOf({ live, complete: true }, true);
+    const list = liveListOf({ live, complete: true });
     const request = { live: list, network, hosts: new Set([host]), isComplete: true, graceSeconds: 600, dryRun: false };
     try {
       return {
@@ -132,7 +132,7 @@ export class Service {
 
   /** As `POST /reconcile/offer`. */
   offer(scope, host: string, saved) {
-    return this.cases.hostLists.offer(scope, { live: offeredEntriesOf(saved, true), hosts: new Set([host]) });
+    return this.cases.hostLists.offer(scope, { live: offeredEntriesOf(saved), hosts: new Set([host]) });
   }
 
   /** Returns what `ippool status` says about the lists, or `ippool why` about one VM. */

@@ -271,7 +271,9 @@ function factsIn({ value }: Document): Facts {
 
 function olderNodeError(node: string): PoolError {
   const why = `Node ${node} runs a release before 0.4.0, which cannot share a cluster with this one`;
-  return new PoolError('data_mismatch', `${why}. Stop all nodes of that release, or first upgrade them to 1.2.0`, { node });
+  return new PoolError('data_mismatch', `${why}. Stop all nodes of that release, or first upgrade them to 1.2.0`, {
+    node,
+  });
 }
 
 function inUseError(document: Document): PoolError {

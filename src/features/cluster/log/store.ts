@@ -109,7 +109,12 @@ export class LogStore implements ReplicatedStore {
       catchUp: () => this.#follower.catchUp(),
     });
 
-    this.#registration = new Registration({ ...common, format, oldestFormat: this.#oldestFormat, ending: () => this.#consistency.last });
+    this.#registration = new Registration({
+      ...common,
+      format,
+      oldestFormat: this.#oldestFormat,
+      ending: () => this.#consistency.last,
+    });
     this.#compactor = new Compactor({
       ...common,
       fence: this.#fence,

@@ -6,19 +6,17 @@ import type { NetworkUpdated, Origin, PoolEvent, ReservationAdded } from '../../
 import { heldForOf } from '../../../core/pool/reservation/hold.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { type Reservation, reservingHostOf } from '../../../core/pool/reservation/reservation.ts';
-import { supports } from '../../../core/store/formats.ts';
 import type { HostTable } from '../host-state/table.ts';
 import { awaitedError } from './awaited-hosts.ts';
 import { CommitHolds } from './commit-holds.ts';
 import type { Assurances } from '../../../core/engine/commit/decision.ts';
 import { refuseDisputed } from './disputed-addresses.ts';
-import { type HeldAddress, heldIn, holdOf, isReservedByUser } from './held-addresses.ts';
+import { type HeldAddress, heldIn, holdOf } from './held-addresses.ts';
 import { decideExposed, withoutExposed } from './host-addresses.ts';
 import { withInheritedLinks } from './inherited-links.ts';
-import { isHostless, ServingHosts } from './serving-hosts.ts';
+import { ServingHosts } from './serving-hosts.ts';
 import { refuseStatic } from './static-addresses.ts';
 import type { HoldOptions } from './options.ts';
-import type { ReadOnlyStore } from '../../../core/store/store.ts';
 import type { Realms } from '../../../core/engine/scope/realms.ts';
 
 /**
@@ -34,57 +32,18 @@ import type { Realms } from '../../../core/engine/scope/realms.ts';
 export class AgentGuard {
   readonly #pool: AddressSpace;
   readonly #hosts: HostTable;
-  readonly #store: ReadOnlyStore;
   readonly #serving: ServingHosts;
   readonly #realms: Realms;
 
   constructor(options: HoldOptions) {
     this.#pool = options.pool;
     this.#hosts = options.hosts;
-    this.#store = options.store;
     this.#realms = options.realms;
     this.#serving = new ServingHosts(options);
   }
 
-  /**
-   * Whether the store can keep the epochs of VMs (see hosts/epoch.ts). It cannot while a cluster has a node of an earlier release, which
-   * would drop them.
-   */
-  get hasEpochs(): boolean {
-    return !this.hasEarlierNode;
-  }
-
-  /** Whether the store can keep links, which a node of an earlier release would drop. */
-  get #canLink(): boolean {
-    return supports(this.#store, 'links');
-  }
-
-  /** Whether all nodes of the cluster run a release that lets agents follow the resize of a network. */
-  get followsResizes(): boolean {
-    return supports(this.#store, 'guests');
-  }
-
-  /** Whether all nodes of the cluster protect a host's disputed addresses, and its addresses in networks that it no longer serves. */
-  get guardsUnserved(): boolean {
-    return supports(this.#store, 'kinds');
-  }
-
-  /**
-   * Whether all nodes of the cluster can store these details of a report: the host's settings and connection, the reason why it skips a
-   * guest, the leases of other DHCP servers, and which of the port filter's findings are no longer current.
-   */
-  get storesReportDetails(): boolean {
-    return supports(this.#store, 'subnets');
-  }
-
-  /** Whether a cluster has a node of a release that predates epochs. */
-  get hasEarlierNode(): boolean {
-    return !supports(this.#store, 'epochs');
-  }
-
-  /** Whether releasing an address, or its expiry, would create a hold, no matter which node of a cluster handles it. */
+  /** Whether releasing an address, or its expiry, would create a hold. */
   protects(network: Network, allocation: Allocation): boolean {
-    if (this.hasEarlierNode && !isHeldByEarlierNodes(network, allocation)) return false;
     return this.#serving.of(network, allocation).length > 0;
   }
 
@@ -101,15 +60,9 @@ export class AgentGuard {
    * Returns the events with two additions: a hold for each address that the events take from an agent, and a reservation for each of a
    * host's own addresses that the events make available to VMs. Also, a new address of a linked VM inherits the VM's link.
    *
-   * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`, `invalid_request`, `store_unavailable`
+   * @throws PoolError `agents_pending`, `address_taken`, `address_reserved`, `network_in_use`, `invalid_request`
    */
   protect(decided: readonly PoolEvent[], origin: Origin, assurances: Assurances = {}): readonly PoolEvent[] {
-    if (!this.#canLink && decided.some((event) => 'linked_uuid' in event)) {
-      const text =
-        'A VM cannot be linked to a guest while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute';
-      throw new PoolError('store_unavailable', text);
-    }
-
     const events = withInheritedLinks({ pool: this.#pool, realms: this.#realms }, decided);
     if (this.#hosts.all.size === 0) return events;
 
@@ -118,12 +71,7 @@ export class AgentGuard {
     if (emptying?.type === 'ip_released') this.#refuseServed(this.#pool.network(emptying.network), 'cannot be deleted');
 
     const { withdrawnOn, isRecovery } = assurances;
-    const holds = new CommitHolds({
-      serving: this.#serving,
-      withdrawnOn,
-      hasEpochs: this.hasEpochs,
-      canCharge: supports(this.#store, 'kinds'),
-    });
+    const holds = new CommitHolds({ serving: this.#serving, withdrawnOn });
     const updates = new Map<Network, NetworkUpdated>();
     for (const event of events) {
       const network = 'network' in event ? this.#pool.find(event.network) : undefined;
@@ -221,10 +169,10 @@ export class AgentGuard {
 
   /**
    * Refuses a resize if an agent whose settings name the network by CIDR would no longer find it. The old CIDR keeps working only if it
-   * overlaps the new CIDR, and all nodes of the cluster support that lookup.
+   * overlaps the new CIDR.
    */
   #refuseNamedByCidr({ id, cidr, cidrText }: Network, update: NetworkUpdated): void {
-    if (this.followsResizes && overlaps(cidr, parseCidr(update.cidr ?? '') ?? cidr)) return;
+    if (overlaps(cidr, parseCidr(update.cidr ?? '') ?? cidr)) return;
     for (const [host, { report, death }] of this.#hosts.all) {
       if (death || !report.named_by_cidr?.includes(id)) continue;
       const text =
@@ -257,13 +205,4 @@ export class AgentGuard {
 
 function isResize({ id, cidrText }: Network, event: PoolEvent): boolean {
   return event.type === 'network_updated' && event.network === id && (event.cidr ?? cidrText) !== cidrText;
-}
-
-/**
- * Whether an earlier release of ippool would hold this address. Those releases do not hold leases, addresses without a host, or addresses
- * in a user's reservation.
- */
-function isHeldByEarlierNodes(network: Network, allocation: Allocation): boolean {
-  const isLease = allocation.attributes.expires_at !== undefined;
-  return !isLease && !isHostless(allocation) && !isReservedByUser(network, allocation.offset);
 }

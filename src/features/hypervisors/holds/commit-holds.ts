@@ -38,10 +38,6 @@ export interface CommitHoldsOptions {
   readonly serving: ServingHosts;
   /** A host that needs no hold, because it has already stopped serving the addresses. */
   readonly withdrawnOn: string | undefined;
-  /** False while the cluster has a node of an earlier release, which keeps no epochs and lets a lease expire without a hold. */
-  readonly hasEpochs: boolean;
-  /** Whether the store can keep the token that a hold is charged to. */
-  readonly canCharge: boolean;
 }
 
 /** Works out the holds that one commit needs. It compares the state before the commit with the state after all of its events. */
@@ -114,9 +110,7 @@ export class CommitHolds {
    * also results in an address that is both allocated and held, but that address is not marked.
    */
   #returnOf({ network, offset, before, last }: Change): IpAllocated | undefined {
-    if (before || last.type !== 'ip_allocated' || last.epoch !== undefined || !this.#options.hasEpochs) {
-      return undefined;
-    }
+    if (before || last.type !== 'ip_allocated' || last.epoch !== undefined) return undefined;
     return this.#heldAt(network, offset) ? last : undefined;
   }
 
@@ -170,9 +164,6 @@ export class CommitHolds {
   #staying(before: Allocation, after: Allocation, serving: readonly string[]): readonly string[] {
     if (!isGuardable(after) || after.attributes.mac !== before.attributes.mac) return [];
     if (before.attributes.linked_uuid !== undefined && !isOfGuest(after, guestIdOf(before))) return [];
-    // Treat a shortened lease as a loss if its expiry might create no hold. An offline agent keeps serving the address until the old end of
-    // the lease.
-    if (!this.#options.hasEpochs && endOf(after) < endOf(before)) return [];
     return isHostless(before) && isHostless(after) ? serving : placedOn(after.attributes);
   }
 
@@ -232,7 +223,7 @@ export class CommitHolds {
     const macs = (held?.macs ?? []).concat(mac ?? []);
     // Name the linked domain as the owner even if this commit ends the link, because only that guest can be using the address.
     const owner = { vm_id: linked_uuid ?? held?.owner.vm_id ?? guestIdOf(allocation), nic: allocation.nic };
-    const chargedTo = this.#options.canCharge ? (allocation.attributes.allocated_by ?? origin.actor) : undefined;
+    const chargedTo = allocation.attributes.allocated_by ?? origin.actor;
     const events = decideHold({ network, offset, owner, macs, chargedTo, id: held?.id }, all, origin);
     for (const event of events) this.add(network, event);
     return events;
@@ -298,8 +289,4 @@ function without(names: readonly string[], others: readonly string[]): string[] 
 
 function keyOf(network: Network, offset: bigint): string {
   return `${network.id} ${offset}`;
-}
-
-function endOf({ attributes: { expires_at = Infinity } }: Allocation): number {
-  return expires_at;
 }

@@ -17,7 +17,6 @@ import type {
 import { isAddedRange } from '../../../core/pool/reservation/growth.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { REASONS } from '../../../core/pool/reservation/reservation-kind.ts';
-import { supports } from '../../../core/store/formats.ts';
 import { dhcpServersOf, isDhcpReady, isRouted } from './dhcp-servers.ts';
 import { newId, numbersFrom } from '../../../core/engine/id.ts';
 import type { HoldOptions } from './options.ts';
@@ -115,7 +114,7 @@ export class GrowthGuard {
    */
   #retire<After extends NetworkUpdated | NetworkPart>(before: readonly Network[], after: After, { at }: Origin): After {
     const cidr = parseCidr(after.cidr ?? '');
-    if (!cidr || !supports(this.#options.store, 'kinds')) return after;
+    if (!cidr) return after;
     const ends = before
       .filter((network) => network.cidrText !== after.cidr && !network.subnets && this.#namesOf(network).length === 0)
       .flatMap((network) => [...clipSpans(endsOf(network.cidr), firstHost(cidr), lastHost(cidr))])

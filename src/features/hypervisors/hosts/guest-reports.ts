@@ -71,14 +71,12 @@ export class GuestReports {
   }
 
   #decide(scope: Scope, agent: CallingAgent, report: Report, origin: Origin): GuestsReported[] {
-    const { hosts, agents } = this.#options;
+    const { hosts } = this.#options;
     const { name } = requireRegistered(hosts, scope, agent).report;
     const known = hosts.guests.get(name);
 
     const isServed = (address: GuestAddressState) => this.#isServed(scope, name, address);
-    const addresses = (report.addresses ?? [])
-      .map((each) => (agents.storesReportDetails ? each : forOlderNodes(each)))
-      .filter((each) => !isSame(each, known?.at(each)) && isServed(each));
+    const addresses = (report.addresses ?? []).filter((each) => !isSame(each, known?.at(each)) && isServed(each));
     const gone = windowOf(known?.addresses ?? [], origin.at)
       .filter((each) => !isServed(each))
       .map(({ vrf, ip }) => ({ vrf, ip }));
@@ -115,10 +113,6 @@ export class GuestReports {
 function windowOf<T>(all: readonly T[], time: number): T[] {
   const first = (time % Math.max(1, Math.ceil(all.length / SWEEP))) * SWEEP;
   return all.slice(first, first + SWEEP);
-}
-
-function forOlderNodes({ other_lease, external, ...address }: GuestAddressState): GuestAddressState {
-  return address;
 }
 
 function isSame(a: GuestAddressState, b: GuestAddressState | undefined): boolean {

@@ -205,7 +205,7 @@ export class HostVms {
 
 function refuseOtherEpoch(local: LocalVms, { vmId, epoch: sent }: Subject): void {
   const epoch = local.epochOf(vmId);
-  if (sent !== undefined && epoch !== undefined && sent !== epoch) throw staleRequestError(vmId, sent, epoch);
+  if (sent !== undefined && sent !== epoch) throw staleRequestError(vmId, sent, epoch);
 }
 
 function decideChange(
@@ -217,8 +217,7 @@ function decideChange(
   const { name: host } = local;
   const hasArrived =
     migration === 'completed' && all.some(({ allocation }) => allocation.attributes.migrating_to === host);
-  const stored = hasArrived ? local.epochOf(vmId) : undefined;
-  const epoch = stored === undefined ? undefined : nextEpoch(stored, undefined, origin.at);
+  const epoch = hasArrived ? nextEpoch(local.epochOf(vmId), undefined, origin.at) : undefined;
   return all.flatMap(({ network, allocation }) => {
     const { attributes } = allocation;
     const change: AttributesSpec = {

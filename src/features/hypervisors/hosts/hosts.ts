@@ -55,25 +55,11 @@ export class Hosts {
    * @throws PoolError `host_conflict`, `stale_request`
    */
   report(scope: Scope, agent: CallingAgent, report: AgentReport) {
-    const { agents, hosts, changes, transactions, visibility } = this.#options;
-
-    // Ignore the host's own addresses while a node runs an earlier release. Such a node makes no hold for an address that lies in a
-    // reservation, and expects that reservations never overlap.
-    const addresses = agents.hasEarlierNode ? [] : report.addresses;
-    const subnets = agents.followsResizes ? report.subnets : undefined;
-    const disputed = agents.guardsUnserved ? report.disputed : undefined;
-    const peers = agents.guardsUnserved ? report.peers : undefined;
-    const inventory = agents.guardsUnserved ? report.inventory : undefined;
-    const problems = [...report.problems];
-    if (!inventory && report.inventory?.some((guest) => guest.addresses?.length)) {
-      problems.push(
-        'Static addresses of guests are not protected unless they are allocated. Upgrade all nodes of the ippool cluster',
-      );
-    }
+    const { hosts, changes, transactions, visibility } = this.#options;
 
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
-      await this.#holdAfterDisputes(scope, agent, { ...report, disputed });
+      await this.#holdAfterDisputes(scope, agent, report);
 
       let bindings: ResolvedBinding[] = [];
       let former: readonly string[] = [];
@@ -85,17 +71,11 @@ export class Hosts {
         const remembered = report.subnets?.flatMap(({ cidr, vrf }) => visibility.named(scope, cidr, vrf)) ?? [];
         const served = [...former.flatMap((id) => visibility.find(scope, id) ?? []), ...remembered];
         bindings = report.bindings.map((binding) => resolveBinding(this.#options, scope, binding, served));
-        return decideReport(
-          this.#options,
-          agent,
-          { ...report, addresses, subnets, disputed, peers, inventory, problems },
-          bindings,
-          origin,
-        );
+        return decideReport(this.#options, agent, report, bindings, origin);
       });
 
       this.#seen.set(agent.host, transactions.now());
-      await this.#followAddresses(scope, { name: agent.host, addresses }, former);
+      await this.#followAddresses(scope, { name: agent.host, addresses: report.addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
 

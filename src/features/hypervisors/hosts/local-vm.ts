@@ -35,7 +35,7 @@ export interface VmOnHost {
   /** Addresses of the VM that the pool has taken from this host. */
   readonly held: readonly HeldAddress[];
   /** See {@link LocalVms.epochOf}. */
-  readonly epoch: number | undefined;
+  readonly epoch: number;
   readonly awaited: Awaited | undefined;
   /** What the port filter lets the guest use. Undefined if the host has no port filter, or has neither an address nor a hold of the VM. */
   readonly filter: Permissions | undefined;
@@ -92,9 +92,9 @@ export class LocalVms {
 
   /**
    * Returns a VM's highest epoch on any host. Only the realms in which this host has the VM or one of its holds count. Returns 0 if there
-   * is no epoch, and undefined while the store cannot keep epochs.
+   * is no epoch.
    */
-  epochOf(vmId: string): number | undefined {
+  epochOf(vmId: string): number {
     const all = this.#options.finder.ofGuest(this.#scope, vmId);
     return this.#epochAmong(vmId, all, this.#localAmong(vmId, all));
   }
@@ -147,13 +147,8 @@ export class LocalVms {
   }
 
   /** See {@link highestEpochOf}. */
-  #epochAmong(
-    vmId: string,
-    all: readonly LocatedAllocation[],
-    local: readonly LocatedAllocation[],
-  ): number | undefined {
-    const { agents, realms } = this.#options;
-    if (!agents.hasEpochs) return undefined;
+  #epochAmong(vmId: string, all: readonly LocatedAllocation[], local: readonly LocatedAllocation[]): number {
+    const { realms } = this.#options;
     const own = realms.of(local.length > 0 ? local : this.#heldOf(vmId));
     return highestEpochOf(all.filter(({ network }) => own.includes(realms.keyOf(network))));
   }
@@ -163,7 +158,7 @@ export class LocalVms {
    * the agent does not start the VM from its cache.
    */
   #rivalOf(vmId: string, allocations: readonly LocatedAllocation[]): string | undefined {
-    if (allocations.length === 0 || hasStarted(allocations) || !this.#options.agents.hasEpochs) return undefined;
+    if (allocations.length === 0 || hasStarted(allocations)) return undefined;
     return formerHostsOf(this.#options.hosts, vmId, this.served.all).find((host) => host !== this.name);
   }
 

@@ -25,10 +25,10 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const isRepair = restoredAt !== undefined;
 
-  const lead = sent === undefined || stored === undefined ? 0 : sent - stored;
+  const lead = sent === undefined ? 0 : sent - stored;
   const laterHost = (lead < 0 ? holder : undefined) ?? laterHostOfDeleted(situation);
   if (!isRepair) {
-    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored ?? 0, holder);
+    if (lead < 0) throw staleRequestError(vmId, sent ?? 0, stored, holder);
     for (const nic of nics) refuseReserved(vmId, nic);
   } else if (laterHost !== undefined) {
     const text = `${vmId} has started on host ${laterHost} since it ran on ${local.name}: stop it on ${local.name}`;
@@ -40,7 +40,7 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   return {
     report: { host: local.name },
     force: request.force || isOrphan || (isRepair && holder !== undefined),
-    epoch: stored === undefined ? undefined : latestStartOf(stored, sent),
+    epoch: latestStartOf(stored, sent),
     outsideRanges: true,
     inExclusion: true,
     // The backup may be older than a VM that a user has recorded in a reservation.
@@ -75,8 +75,8 @@ function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name 
 }
 
 /**
- * Refuses to recover an address in a user's reservation. An earlier release leaves no hold when it releases such an address, so the
- * agent mistakes the release for lost data, and must not undo it.
+ * Refuses to recover an address in a user's reservation. Stored data from before 0.2.0 has no hold for the release of such an
+ * address, so the agent mistakes the release for lost data, and must not undo it.
  */
 function refuseReserved(vmId: string, { resolved, ips = [] }: ResolvedNic): void {
   for (const network of resolved) {

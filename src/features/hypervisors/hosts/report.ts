@@ -27,7 +27,7 @@ export interface AgentReport {
   readonly problems: readonly string[];
   /** The host's own addresses, in the format of `formatAddress`. If undefined, the stored addresses stay unchanged. */
   readonly addresses?: readonly string[] | undefined;
-  /** For each subnet, what its dnsmasq still needs to serve all of it. Older agents do not report this. */
+  /** For each subnet, what its dnsmasq still needs to serve all of it. */
   readonly subnets?:
     readonly { readonly vrf: string; readonly cidr: string; readonly needs: readonly SubnetNeed[] }[] | undefined;
   /** The IDs of the holds that the host does not need. */
@@ -54,7 +54,7 @@ export interface AgentReport {
   readonly inventory?: HostReported['inventory'] | undefined;
   /** The port filter's findings. Undefined if the port filter is off. */
   readonly filter?: HostReported['filter'] | undefined;
-  /** The host's settings for each binding, with the binding's index. Older agents do not report them. */
+  /** The host's settings for each binding, with the binding's index. */
   readonly settings?: readonly (StoredHostSettings & { readonly binding: number })[] | undefined;
   /** If undefined, the stored connection stays unchanged. */
   readonly connection?: HostConnection | undefined;
@@ -137,14 +137,10 @@ export function decideReport(
     : [];
 
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const guests = options.agents.storesReportDetails
-    ? report.inventory
-    : report.inventory?.map(({ skipped: _newer, ...guest }) => guest);
-  const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
-  const filter = report.filter
-    ?.filter((finding) => isCredible(finding, pool, name, networks))
-    .map(({ past, ...finding }) => ({ ...finding, ...(past && options.agents.storesReportDetails && { past }) }));
-  const connection = options.agents.storesReportDetails ? (report.connection ?? known?.report.connection) : undefined;
+  const inventory =
+    JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
+  const filter = report.filter?.filter((finding) => isCredible(finding, pool, name, networks));
+  const connection = report.connection ?? known?.report.connection;
 
   const event: HostReported = {
     type: 'host_reported',
@@ -165,8 +161,8 @@ export function decideReport(
     ...(defined.length > 0 && { defined }),
     ...(peers && { peers }),
     ...(inventory && { inventory }),
-    ...(filter && options.agents.guardsUnserved && { filter }),
-    ...(settings.length > 0 && options.agents.storesReportDetails && { settings }),
+    ...(filter && { filter }),
+    ...(settings.length > 0 && { settings }),
     ...(reportsGuests && { reports_guests: true }),
     ...(connection && { connection }),
     ...origin,
@@ -199,7 +195,6 @@ function formerNetworksOf(
   current: readonly string[],
   isRecovering: boolean,
 ): string[] {
-  if (!agents.guardsUnserved) return [];
   return [...(before.former_networks ?? []), ...before.networks].filter((id) => {
     const network = current.includes(id) ? undefined : pool.find(id);
     return network !== undefined && (isRecovering || agents.protectsAnyFor(before.name, network));

@@ -25,8 +25,8 @@ export interface VmSituation {
   readonly holders: readonly string[];
   /** Whether there are `holders`, and each of them was declared dead or was found not to run the VM any more; see takeovers.ts. */
   readonly isOrphan: boolean;
-  /** The epoch of the VM; undefined while the store cannot keep epochs. */
-  readonly stored: number | undefined;
+  /** The epoch of the VM, or 0. */
+  readonly stored: number;
 }
 
 /** The fields of a declaration that depend on the request's reason. */
@@ -42,7 +42,7 @@ export function situationOf(
   domain: ReportedDomain,
   request: LocalRequest,
 ): VmSituation {
-  const { hosts, agents } = options;
+  const { hosts } = options;
   const { id, local, nics } = domain;
   const vm = vmOf(options, scope, domain);
   const existing = inRealmsOf(options, domain, [...vm.allocations, ...vm.superseded]);
@@ -51,8 +51,8 @@ export function situationOf(
   );
   const isOrphan =
     holders.length > 0 && holders.every((holder) => hosts.isDead(holder) || request.vacated?.includes(holder));
-  const localEpoch = local.allocationsOf(id).length > 0 ? (local.epochOf(id) ?? 0) : 0;
-  const stored = agents.hasEpochs ? Math.max(highestEpochOf(existing), localEpoch) : undefined;
+  const localEpoch = local.allocationsOf(id).length > 0 ? local.epochOf(id) : 0;
+  const stored = Math.max(highestEpochOf(existing), localEpoch);
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
   const isFirstLink = vm.joining.length === vm.allocations.length;
   if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, domain, situation);
@@ -69,14 +69,14 @@ export function situationOf(
 function refuseStranger(
   hosts: HostTable,
   { id, isRestored, past }: ReportedDomain,
-  { local: { name }, nics, existing, holders, stored }: VmSituation,
+  { local: { name }, nics, existing, holders }: VmSituation,
 ): void {
   if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
   const knowsMac = existing.some(
     ({ allocation: { attributes } }) => !isOnHost(attributes, name) && nics.some(({ mac }) => mac === attributes.mac),
   );
   const isMadeByHost = existing.every((each) => past?.madeByHosts.some((one) => isSameAllocation(one, each)));
-  const isEntered = !isUuid(id) && stored !== undefined && !hasStarted(existing) && !isMadeByHost;
+  const isEntered = !isUuid(id) && !hasStarted(existing) && !isMadeByHost;
   // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
   if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
   const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(existing[0]?.network.vrf));

@@ -51,7 +51,6 @@ function inNextEpoch(
   terms: DeclarationTerms,
 ): DeclarationTerms {
   const { vmId, epoch: sent } = request;
-  if (stored === undefined) return terms;
   if (sent !== undefined && sent < stored) {
     // Check the placement first. If the request would be refused in any epoch, that error is more useful than `stale_request`.
     placementOf({ ...scope, host: undefined }, { vmId, nics: [], ...terms }, existing);
@@ -140,9 +139,9 @@ function refuseSecondStart(hosts: HostTable, situation: VmSituation): void {
  * @returns the source host if only the VM's holds show it; undefined if the VM's addresses already name it
  */
 function sourceOfMigration(hosts: HostTable, situation: VmSituation): string | undefined {
-  const { local, request, existing, stored } = situation;
+  const { local, request, existing } = situation;
   const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
-  const rivals = targets.length > 0 || stored === undefined ? [] : rivalsOf(hosts, situation);
+  const rivals = targets.length > 0 ? [] : rivalsOf(hosts, situation);
   const awaited = rivals.length > 1 ? rivals : targets.filter((target) => target !== local.name);
   if (awaited.length === 0 || request.epoch === undefined) return rivals[0];
   const text = `It is not known yet on which host ${request.vmId} runs: wait until the agent on ${awaited.join(' and ')} has reported, or declare a host dead that is off`;

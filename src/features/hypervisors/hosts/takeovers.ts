@@ -96,7 +96,7 @@ export class HostTakeovers {
     const situation = current();
     const address = this.#addressOn(host, situation);
     if (!address) return true;
-    const isRecent = transactions.now() - (situation.stored ?? 0) < takeoverMs;
+    const isRecent = transactions.now() - situation.stored < takeoverMs;
     const writeMs = await this.#ask(scope, host, address);
     // The answer takes two writes. If it passes another node, this node does not see them in its queue.
     const soon = (isTrue: () => boolean) => this.#within(takeoverMs + 2 * Math.min(writeMs, takeoverMs), isTrue);
@@ -215,7 +215,7 @@ function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: VmSi
     const text = `No other host has addresses of ${vm_id}: omit running_for`;
     throw new PoolError('allocation_not_found', text, { field: 'running_for', vm_id });
   }
-  if (stored !== undefined && stored <= startedAt) return;
+  if (stored <= startedAt) return;
   const text = `${vm_id} may have started on host ${host} after this guest did: stop one of the two guests`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
 }

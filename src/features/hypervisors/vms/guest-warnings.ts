@@ -2,13 +2,7 @@ import { limitWarnings, WARNING_LIMITS } from '../../../api/values/warning-limit
 import { finish, type Steps } from '../../../base/collections/steps.ts';
 import { dhcpObstacleOf } from '../guest/dhcp.ts';
 import { describeNic } from '../guest/guest.ts';
-import {
-  conflictsOf,
-  defaultNicOf,
-  hasFamily,
-  isPrimary,
-  offersDefault,
-} from '../guest/settings.ts';
+import { conflictsOf, defaultNicOf, hasFamily, isPrimary, offersDefault } from '../guest/settings.ts';
 import type { IpAllocated, IpUpdated, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isForDhcp } from '../../../core/pool/network/network-settings.ts';

@@ -17,7 +17,6 @@ type Saved = LiveVm & Readonly<Record<string, unknown>>;
 /** All entries share their methods, because closures would take much of a long list's memory. */
 interface SavedEntry extends ListEntry {
   readonly saved: Saved;
-  readonly canStoreLifetimes: boolean;
 }
 
 /** The fields that a repair takes from an entry. The others describe its network, which may have changed since. */
@@ -30,10 +29,7 @@ const checkItem = checker(BulkItem);
 const checkSaved = checker(LiveVm);
 
 /** Reading the result throws PoolError `invalid_request` for an invalid entry. */
-export function liveListOf(
-  { live, complete }: ReconcileRequest,
-  canStoreLifetimes: boolean,
-): Iterable<string | ListEntry> {
+export function liveListOf({ live, complete }: ReconcileRequest): Iterable<string | ListEntry> {
   return {
     *[Symbol.iterator]() {
       for (const [index, item] of live.entries()) {
@@ -46,22 +42,19 @@ export function liveListOf(
         if (!complete) {
           throw invalid(field, 'only a complete list may have objects: add "complete":true, or send the vm_id');
         }
-        for (const saved of [item].flat()) yield* entriesIn(saved, field, saved.running === true, canStoreLifetimes);
+        for (const saved of [item].flat()) yield* entriesIn(saved, field, saved.running === true);
       }
     },
   };
 }
 
 /** Skips whatever is not an allocation, because one damaged file must not keep the others from being repaired. */
-export function* offeredEntriesOf(
-  responses: readonly unknown[],
-  canStoreLifetimes: boolean,
-): Iterable<string | ListEntry> {
+export function* offeredEntriesOf(responses: readonly unknown[]): Iterable<string | ListEntry> {
   for (const response of responses) {
     const items = memberOf(response, 'results') ?? response;
     for (const item of Array.isArray(items) ? items : [items]) {
       try {
-        yield* entriesIn(validOf(checkSaved(memberOf(item, 'allocation') ?? item)), '', false, canStoreLifetimes);
+        yield* entriesIn(validOf(checkSaved(memberOf(item, 'allocation') ?? item)), '', false);
       } catch (error) {
         if (!(error instanceof PoolError)) throw error;
         // An offer ignores IDs. This one only counts as work, so that many damaged items cannot hold up other requests.
@@ -71,7 +64,7 @@ export function* offeredEntriesOf(
   }
 }
 
-function* entriesIn(response: Saved, field: string, isRunning: boolean, canStoreLifetimes: boolean) {
+function* entriesIn(response: Saved, field: string, isRunning: boolean) {
   // The response for several networks repeats its first address.
   for (const saved of [response, ...(response.addresses ?? [])] as Saved[]) {
     const { vm_id, nic = '', vrf, network_id, network, allocated_at, expires_at } = saved;
@@ -90,7 +83,6 @@ function* entriesIn(response: Saved, field: string, isRunning: boolean, canStore
       expiresAt: typeof expires_at === 'string' ? timeField(`${field}.expires_at`, expires_at) : undefined,
       note: typeof saved.recovery_note === 'string' ? saved.recovery_note : undefined,
       saved,
-      canStoreLifetimes,
       details,
       networkFlags,
     };
@@ -100,12 +92,12 @@ function* entriesIn(response: Saved, field: string, isRunning: boolean, canStore
 }
 
 function details(this: SavedEntry): ReturnType<ListEntry['details']> {
-  const { saved, canStoreLifetimes } = this;
+  const { saved } = this;
   const kept = Object.fromEntries(KEPT.split(' ').map((name) => [name, saved[name] || undefined]));
   const item = { ...validOf(checkItem(kept)), floating: saved.floating === true, primary: saved.primary === true };
   const { attributes, count, prefixLength } = importRowOf(item);
 
-  const lifetime = canStoreLifetimes ? LIFETIMES.find((each) => each === saved.lifetime) : undefined;
+  const lifetime = LIFETIMES.find((each) => each === saved.lifetime);
 
   // A container runtime releases only an allocation without a host, so the repair must not give it one.
   const isHostless = typeof saved.host !== 'string' && attachedHostsOf(attributes.meta as Labeled).length > 0;

@@ -2,7 +2,6 @@ import type { HOST_LIST_OPERATIONS } from '../../../api/operations/host-lists.ts
 import type { OfferResponse, ReconcileResponse } from '../../../api/schemas/host-lists.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../../api/values/limits.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
-import type { Allocations } from '../../../core/allocations/allocations.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import type { MissingAllocation } from '../../../core/host-lists/release.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
@@ -15,11 +14,10 @@ import { addWarnings } from '../warning.ts';
 
 interface Services {
   readonly hostLists: HostLists;
-  readonly allocations: Allocations;
 }
 
 /** The handlers of a host's list of VMs, and of a hook's offer. */
-export function hostListHandlers({ hostLists, allocations }: Services): Handlers<typeof HOST_LIST_OPERATIONS> {
+export function hostListHandlers({ hostLists }: Services): Handlers<typeof HOST_LIST_OPERATIONS> {
   const ids = new AllocationIds();
   const hostsOf = (host: string | undefined) => (host === undefined ? undefined : new Set([host]));
 
@@ -27,7 +25,7 @@ export function hostListHandlers({ hostLists, allocations }: Services): Handlers
     'POST /api/v1/reconcile': async (ctx, { body }) => {
       const { network, vrf, scope, grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true, force = false } = body;
       const { checked, missing, ...findings } = await hostLists.reconcile(scopeOf(ctx), {
-        live: liveListOf(body, allocations.canStoreLifetimes()),
+        live: liveListOf(body),
         hosts: hostsOf(body.host),
         network: network ?? undefined,
         vrf: vrf ?? undefined,
@@ -54,7 +52,7 @@ export function hostListHandlers({ hostLists, allocations }: Services): Handlers
     },
 
     'POST /api/v1/reconcile/offer': async (ctx, { body }) => {
-      const live = offeredEntriesOf(body.allocations, allocations.canStoreLifetimes());
+      const live = offeredEntriesOf(body.allocations);
       const offered = { live, hosts: hostsOf(body.host), isComplete: body.complete };
       const findings = await hostLists.offer(scopeOf(ctx), offered);
       respondJson(ctx, 200, findings satisfies OfferResponse);

@@ -106,7 +106,7 @@ export class HostVmViews {
       ...(renewAt !== undefined && { renew_at: new Date(renewAt).toISOString() }),
     })),
     held: held.map(({ id, network, offset }) => ({ id, vrf: network.vrf, ip: network.ipAt(offset) })),
-    ...(epoch !== undefined && { epoch }),
+    epoch,
     ...(awaited && { awaited }),
     ...(filter && { filter }),
     ...(isExempt && { exempt: true }),

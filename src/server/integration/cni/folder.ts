@@ -58,7 +58,7 @@ export async function openPluginFolder(
   // A token that may only read can still send STATUS and CHECK.
   if (host === undefined || !canCall(scope, 'POST /api/v1/hook/offer')) return NO_FOLDER;
 
-  const { call } = await readHookCall(`program=cni&host=${host}&${listing}`, true);
+  const { call } = await readHookCall(`program=cni&host=${host}&${listing}`);
   const keep = (orders: HookOrders): boolean => {
     ctx.state.cniOrders = orders;
     if (orders.refusal) throw orders.refusal;

@@ -27,9 +27,6 @@ const REPORTS = ['hv1', 'hv2'].map(
   (name) => ({ type: 'host_reported', name, networks: ['default'], problems: [], ...ORIGIN }) as const,
 );
 
-/** A store that behaves like that of a cluster in which a node of an earlier release runs. */
-const withEarlierNode = () => Object.assign(new MemoryStore(), { sharedFormat: 6 });
-
 /** The network `default`, which the agents on `hv1` and `hv2` serve. */
 async function start(options: AppOptions = {}) {
   const { store = new MemoryStore() } = options;
@@ -120,16 +117,11 @@ describe('a lease that an agent serves', () => {
     assert.equal(pool.ofVm('web')[0]?.allocation.attributes.epoch, 0);
   });
 
-  it('shortening a lease that an agent serves by DHCP also reserves the address, but only if a cluster node runs an older version', async () => {
-    for (const [store, expected] of [
-      [new MemoryStore(), []],
-      [withEarlierNode(), [[IP, 'web', 'hv1']]],
-    ] as const) {
-      const { give, repeat, holds } = await start({ store });
-      await give({ ...PLACED, ttl: 600 });
-      await repeat({ ...PLACED, ttl: 6 });
-      assert.deepEqual(holds(), expected);
-    }
+  it('shortening a lease that an agent serves by DHCP adds no hold, because its expiry will', async () => {
+    const { give, repeat, holds } = await start();
+    await give({ ...PLACED, ttl: 600 });
+    await repeat({ ...PLACED, ttl: 6 });
+    assert.deepEqual(holds(), []);
   });
 });
 
@@ -335,24 +327,21 @@ describe('a served address that is cut loose', () => {
 
 describe('AgentGuard.protects', () => {
   const CASES = [
-    { title: 'an address on a host with an agent', request: {}, now: true, besideEarlierNode: true },
-    { title: 'a lease', request: { ttl: 60 }, now: true, besideEarlierNode: false },
-    { title: 'an address without a host', request: { host: undefined }, now: true, besideEarlierNode: false },
-    { title: 'a reserved address', request: { ip: '10.9.0.9' }, now: true, besideEarlierNode: false },
-    { title: 'a floating address', request: { ip: THIRD, floating: true }, now: false, besideEarlierNode: false },
-    { title: 'an address without a MAC', request: { mac: undefined }, now: false, besideEarlierNode: false },
-    { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false, besideEarlierNode: false },
+    { title: 'an address on a host with an agent', request: {}, now: true },
+    { title: 'a lease', request: { ttl: 60 }, now: true },
+    { title: 'an address without a host', request: { host: undefined }, now: true },
+    { title: 'a reserved address', request: { ip: '10.9.0.9' }, now: true },
+    { title: 'a floating address', request: { ip: THIRD, floating: true }, now: false },
+    { title: 'an address without a MAC', request: { mac: undefined }, now: false },
+    { title: 'an address on a host without an agent', request: { host: 'hv9' }, now: false },
   ];
-  for (const { title, request, now, besideEarlierNode } of CASES) {
+  for (const { title, request, now } of CASES) {
     it(`the service correctly predicts whether ${title} will be held after its release`, async () => {
-      const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
-      const { give, giveHostless, reserve, protects, release, holds } = await start({ store });
+      const { give, giveHostless, reserve, protects, release, holds } = await start();
       await give(PLACED);
       const second = { ...HOSTLESS, host: 'hv1', ...request };
       if (second.ip === '10.9.0.9') await reserve({ range: second.ip, vm_id: 'web', nic: 'eth1' });
       const allocation = await (second.host ? give(second) : giveHostless());
-      assert.equal(protects(allocation.ip), besideEarlierNode);
-      store.sharedFormat = 7;
       assert.equal(protects(allocation.ip), now);
       await release(allocation);
       assert.equal(holds().length, now ? 1 : 0);

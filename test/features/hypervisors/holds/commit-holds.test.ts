@@ -12,7 +12,6 @@ const NO_MAC = { mac: undefined };
 const RESERVED = { code: 'address_reserved' };
 const UUID = 'abcdef00-0000-4000-8000-000000000001';
 const OTHER = 'abcdef00-0000-4000-8000-000000000002';
-const BEFORE_EPOCHS = 6;
 
 describe('the holds that a commit adds', () => {
   for (const [title, attributes, expected] of [
@@ -75,13 +74,6 @@ describe('the holds that a commit adds', () => {
     assert.deepEqual(site.holds, [`2 ${UUID} hv1`]);
   });
 
-  it('a change that does not shorten a lease adds no hold, even if the cluster has a node of an earlier release', () => {
-    const site = new Guarded({}, BEFORE_EPOCHS);
-    site.give('web', 2, HV1);
-    site.commit(site.change(2, { hostname: 'www' }));
-    assert.deepEqual(site.holds, []);
-  });
-
   // A commit that writes an allocation conflicts with a concurrent release of it, and the history shows the write.
   it('a commit writes another address of the VM only if one of the two becomes served because of the other', () => {
     const site = new Guarded();
@@ -100,8 +92,8 @@ describe('the holds that a commit adds', () => {
 });
 
 describe('a held address', () => {
-  function held(sharedFormat?: number) {
-    const site = new Guarded({}, sharedFormat);
+  function held() {
+    const site = new Guarded();
     site.apply(site.hold('web', 5, 'hv1'));
     return site;
   }
@@ -137,14 +129,13 @@ describe('a held address', () => {
     assert.equal(site.allocationAt(5).vm_id, 'web');
   });
 
-  it('a held address that a user allocates to its VM again is marked as returned, but not by a start or beside an earlier release', () => {
+  it('a held address that a user allocates to its VM again is marked as returned, but not by a start', () => {
     const epochsAfter = (site: Guarded, more = {}) => {
       site.commit([...site.allocation('web', 5, more), ...site.allocation('db', 6)]);
       return [5, 6].map((last) => site.allocationAt(last).attributes.epoch);
     };
     assert.deepEqual(epochsAfter(held()), [0, undefined]);
     assert.deepEqual(epochsAfter(held(), { epoch: 7 }), [7, undefined]);
-    assert.deepEqual(epochsAfter(held(BEFORE_EPOCHS)), [undefined, undefined]);
   });
 
   it('a user can remove or import a hold only if none of its hosts serves the network', () => {

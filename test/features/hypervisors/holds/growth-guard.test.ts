@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { Client } from '../../../../src/client/client.ts';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
-import { machineOf, nicOf, startSite } from '../hosts/site.ts';
+import { nicOf, startSite } from '../hosts/site.ts';
 
 const SMALL = '10.9.0.0/29';
 const LARGE = '10.9.0.0/28';
@@ -270,21 +269,6 @@ describe('a served network that grows', () => {
     await hv1.report();
     const { dhcp } = await hv1.declare(1, { reason: 'recover', nics: [{ ...nicOf(1), ips: ['10.9.0.9'] }] });
     assert.equal(dhcp[0]?.ip, '10.9.0.9');
-  });
-
-  it('the range added to an enlarged network stays reserved until the cluster has no node of an earlier release', async (t) => {
-    const store = Object.assign(new MemoryStore(), { sharedFormat: 8 });
-    const { register, resize, reserved } = await setUp(t, { store });
-    const hv1 = await register(1, { identity: machineOf(1), networks: [SMALL] });
-    await assert.rejects(resize(LARGE), IN_USE);
-    const bindings = [{ networks: ['lan'] }];
-    await hv1.report({ bindings });
-    await resize(LARGE);
-    await hv1.report({ bindings, ...serving(LARGE) });
-    assert.deepEqual(await reserved(), [END, ADDED]);
-    store.sharedFormat = 9;
-    await hv1.report({ bindings, ...serving(LARGE) });
-    assert.deepEqual(await reserved(), [END]);
   });
 });
 

@@ -28,12 +28,11 @@ export class Guarded extends Setting {
   readonly growth: GrowthGuard;
   readonly lan: Network;
 
-  /** @param sharedFormat the newest format that all nodes of a cluster can read */
-  constructor(spec = {}, sharedFormat?: number) {
+  constructor(spec = {}) {
     super();
     const { pool, hosts } = this;
     const tenants = new TenantTable();
-    const store = Object.assign(new MemoryStore(), { sharedFormat });
+    const store = new MemoryStore();
     this.options = {
       pool,
       hosts,

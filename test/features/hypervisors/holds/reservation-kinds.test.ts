@@ -4,7 +4,6 @@ import { json } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import type { Client } from '../../../../src/client/client.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 import { startSite } from '../hosts/site.ts';
 
@@ -87,19 +86,6 @@ describe('the kind of a reservation', () => {
       const added = await networks.reserve('lan', request);
       assert.equal(added.kind, kind, JSON.stringify(request));
       await networks.unreserve('lan', added.id);
-    }
-  });
-
-  it('while a cluster node runs an older version, the service tells its own reservations from users\' reservations by their "reason" text', async (t) => {
-    const { admin } = await startSite(t, { store: Object.assign(new MemoryStore(), { sharedFormat: 9 }) });
-    const { hold, added_range, former_end, ...accepted } = WORDINGS;
-    for (const wording of [hold, added_range, former_end]) {
-      await assert.rejects(admin.networks.reserve('lan', { range, ...wording }), { details: { field: 'reason' } });
-    }
-    for (const [kind, wording] of Object.entries({ ...accepted, user: { reason: 'printer' } })) {
-      const added = await admin.networks.reserve('lan', { range, ...wording });
-      assert.equal(added.kind, kind);
-      await admin.networks.unreserve('lan', added.id);
     }
   });
 });

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { json } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { startLan } from '../agent/service.ts';
 import { reducersOf } from '../../../support/reducers.ts';
 
@@ -105,15 +104,6 @@ describe('a former gateway', () => {
     await allocate('a');
     await networks.update('lan', { gateway: null });
     assert.equal(await allocate('b'), '10.9.0.3');
-  });
-
-  it('changing a gateway does not set the old gateway IP aside while a cluster node runs an older release', async (t) => {
-    const { app, allocate, moveGateway } = await setUp(t, {
-      store: Object.assign(new MemoryStore(), { sharedFormat: 9 }),
-    });
-    await allocate('a');
-    await moveGateway();
-    assert.equal(app.pool.network('default').settings.retired, undefined);
   });
 });
 

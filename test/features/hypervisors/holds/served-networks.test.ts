@@ -48,16 +48,11 @@ describe('a network whose VMs an agent serves', () => {
     assert.equal(site.pool.ofVm('web').length, 1);
   });
 
-  it('a host that names a network by its CIDR blocks its resize only while the host lives and the cluster has a node of an earlier release', () => {
-    const site = new Guarded({}, 8);
+  it('a host that names a network by its CIDR does not block a resize that overlaps that CIDR', () => {
+    const site = new Guarded();
     site.report('hv2', { named_by_cidr: ['lan'] });
-    site.commit(site.update({ description: 'lab' }));
-    assert.throws(() => site.guard(site.update(sized(27))), { ...IN_USE, message: /agent on hv2/ });
-    site.declareDead('hv2');
     site.commit(site.update(sized(27)));
-    const upgraded = new Guarded();
-    upgraded.report('hv2', { named_by_cidr: ['lan'] });
-    upgraded.commit(upgraded.update(sized(27)));
+    assert.equal(site.lan.cidrText, '10.0.0.0/27');
   });
 
   it('a host that leaves a network still has guests there if an address is held for it, or would be', () => {

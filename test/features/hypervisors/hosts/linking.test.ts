@@ -5,7 +5,6 @@ import { Visibility } from '../../../../src/core/engine/scope/visibility.ts';
 import { allocationsToLink } from '../../../../src/features/hypervisors/hosts/linking.ts';
 import { Realms } from '../../../../src/core/engine/scope/realms.ts';
 import { VmFinder } from '../../../../src/features/hypervisors/vms/vm.ts';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { IP, ipsOf, OTHER, REFUSED, ROW, start, UUID } from './entered.ts';
 import { macOf, nicOf, startSite } from './site.ts';
 
@@ -392,14 +391,6 @@ describe('a domain is not linked', () => {
     };
     assert.throws(() => link('hv2'), { ...REFUSED, message: /web1 .* last seen on host hv2/ });
     assert.deepEqual([link('hv2', true), link('hv1'), link('dead'), link(undefined)], [1, 1, 1, 1]);
-  });
-
-  it('a libvirt domain is not linked to a user-entered VM while the cluster has an older node that would lose the link', async (t) => {
-    const store = Object.assign(new MemoryStore(), { sharedFormat: 7 });
-    const { hv1 } = await start(t, [ROW], { store });
-    await assert.rejects(hv1.start(), { code: 'store_unavailable' });
-    store.sharedFormat = 8;
-    assert.deepEqual(ipsOf(await hv1.start()), [IP]);
   });
 
   it("a libvirt domain with the MAC of another host's running VM is refused, without revealing that VM's UUID", async (t) => {

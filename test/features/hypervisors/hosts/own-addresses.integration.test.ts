@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { Hypervisor } from '../agent/site.ts';
 import { eventually } from '../../../support/until.ts';
 import { machineOf, nicOf, startSite } from './site.ts';
@@ -132,16 +131,6 @@ describe("a host's own address", () => {
     await hv1.report({ addresses: ['10.9.0.2'] });
     await admin.import({ ...exported, networks: exported.networks.map((each) => ({ ...each, domain: 'vm.test' })) });
     assert.equal((await admin.networks.get('lan')).domain, 'vm.test');
-  });
-
-  it("a hypervisor's own address is not reserved until all nodes of the ippool cluster are upgraded", async (t) => {
-    const store = Object.assign(new MemoryStore(), { sharedFormat: 6 });
-    const { hv1, reserved } = await setUp(t, { store });
-    assert.deepEqual((await hv1.report({ addresses: ['10.9.0.2'] })).problems, []);
-    assert.deepEqual(await reserved(), []);
-    store.sharedFormat = 7;
-    await hv1.report({ addresses: ['10.9.0.2'] });
-    assert.deepEqual(await reserved(), ['10.9.0.2']);
   });
 
   it("a host's own address is reserved as soon as a network edit would make it available to VMs", async (t) => {

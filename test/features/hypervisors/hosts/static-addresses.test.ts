@@ -172,15 +172,6 @@ describe('the inventory of a host', () => {
     await report();
     assert.equal(await allocate('other'), '10.9.0.2');
   });
-
-  it('a host that reports guests with static addresses gets a warning until all cluster nodes are upgraded', async (t) => {
-    const { store, report } = await start(t);
-    Object.assign(store, { sharedFormat: 9 });
-    assert.deepEqual((await report([container(1)])).problems, []);
-    assert.match((await report([container(1, '10.9.0.2')])).problems.join(), /Upgrade all nodes/);
-    Object.assign(store, { sharedFormat: undefined });
-    assert.deepEqual((await report([container(1, '10.9.0.2')])).problems, []);
-  });
 });
 
 describe('a VMID', () => {

@@ -118,7 +118,6 @@ describe('the response that accepts a setting', () => {
       assert.equal(dry.headers.warning, real.headers.warning);
     }
   });
-
 });
 
 describe('a declared NIC', () => {

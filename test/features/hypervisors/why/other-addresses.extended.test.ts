@@ -89,16 +89,6 @@ describe('a lease of another DHCP server', () => {
     assert.doesNotMatch(await run('status'), /gave it/);
   });
 
-  it('a report that a guest has a lease from another DHCP server is not stored until all cluster nodes are upgraded', async (t) => {
-    const { app, tell, catchAt } = await start(t, Object.assign(new MemoryStore(), { sharedFormat: 10 }));
-    await tell({ ...leased('10.1.0.150'), external: true });
-    await catchAt('10.1.0.150', { past: true });
-    const stored = JSON.stringify([...app.reducers.snapshot().events]);
-    assert.match(stored, /"lease":"never"/);
-    assert.match(stored, /"blocked":true/);
-    assert.doesNotMatch(stored, /"(?:other_lease|external|past)"/);
-  });
-
   it('if a guest uses a wrong address of unknown origin, "ippool why" mentions a second DHCP server only as a possible cause', async (t) => {
     const { run, tell, see } = await start(t);
     await tell({ answer: null });

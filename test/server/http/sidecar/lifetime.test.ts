@@ -3,8 +3,6 @@ import { describe, it } from 'node:test';
 import request from 'supertest';
 import type { Allocation } from '../../../../src/api/schema.ts';
 import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
-import { FORMATS } from '../../../../src/core/store/formats.ts';
-import { MemoryStore } from '../../../../src/core/store/memory.ts';
 import { createTestApp } from '../../../support/app.ts';
 import { assertError } from '../../../support/error-response.ts';
 
@@ -130,13 +128,6 @@ describe('the lifetime of an allocation', () => {
     const exported = (await source.api.get('/api/v1/export').expect(200)).body as object;
     await target.api.post('/api/v1/import').send(exported).expect(200);
     await target.end().expect(200);
-  });
-
-  it('an allocation request\'s "lifetime" is ignored with a warning while a cluster has a node of an earlier release', async () => {
-    const { run } = await start({ store: Object.assign(new MemoryStore(), { sharedFormat: FORMATS.kinds.log }) });
-    const { lifetime, warnings = [] } = await run();
-    assert.equal(lifetime, undefined);
-    assert.match(warnings.join(), /^lifetime was ignored: .*upgrade all nodes/);
   });
 });
 

@@ -93,11 +93,11 @@ export class ForcedReporter {
     const { hosts, host, unservedNics } = this.#options;
     const unserved = unservedNics.all?.flatMap(({ vm_id, mac }) => (vm_id === id ? mac : [])) ?? [];
     return hosts.reportForcedStart(host, {
-        vm_id: id,
-        ...(hostname !== undefined && { hostname }),
-        macs: [...new Set([...guest.macs, ...unserved])].slice(0, MAX_LISTED),
-        addresses: guest.addresses.slice(0, MAX_LISTED),
-        ...(age !== undefined && { age }),
-      });
+      vm_id: id,
+      ...(hostname !== undefined && { hostname }),
+      macs: [...new Set([...guest.macs, ...unserved])].slice(0, MAX_LISTED),
+      addresses: guest.addresses.slice(0, MAX_LISTED),
+      ...(age !== undefined && { age }),
+    });
   }
 }

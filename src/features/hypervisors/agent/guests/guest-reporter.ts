@@ -1,10 +1,5 @@
 import { Mutex } from 'async-mutex';
-import {
-  type DhcpFault,
-  GUEST_LIMITS,
-  type GuestAddress,
-  type RefusedStart,
-} from '../../../../api/schemas/guests.ts';
+import { type DhcpFault, GUEST_LIMITS, type GuestAddress, type RefusedStart } from '../../../../api/schemas/guests.ts';
 import type { HostsClient } from '../../../../client/hosts.ts';
 import { readOwnAddresses } from '../../../../base/linux/own-addresses.ts';
 import type { TextLog } from '../../../../base/text-log.ts';

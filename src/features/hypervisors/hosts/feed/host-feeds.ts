@@ -73,7 +73,7 @@ export class HostFeeds {
    */
   readonly #knownIdle = new Map<string, string>();
   /** Identifies the state of the premises that all hosts share, as of the last time that every feed was checked. */
-  #checkedState: string | undefined;
+  #checkedRecovery: number | undefined;
   /** The subscription and the heartbeat timer are active only while there are feeds. */
   #subscription: FeedSubscription | undefined;
   #heartbeat: NodeJS.Timeout | undefined;
@@ -173,13 +173,12 @@ export class HostFeeds {
     }
   }
 
-  /** An event of a host can outdate the feeds of other hosts only after a restore, or when the cluster has been upgraded. */
+  /** An event of a host can outdate the feeds of other hosts only after a restore. */
   *#noteHost(event: HostEvent): Steps {
-    const { hosts, agents } = this.#options;
-    const state = `${hosts.recoveryRevision} ${agents.hasEpochs}`;
-    const readers = state === this.#checkedState ? this.#byHost.get(event.name) : undefined;
+    const { recoveryRevision } = this.#options.hosts;
+    const readers = recoveryRevision === this.#checkedRecovery ? this.#byHost.get(event.name) : undefined;
     const described = new Map<Network, string>();
-    this.#checkedState = state;
+    this.#checkedRecovery = recoveryRevision;
     yield* this.#endOutdated((premises) => premises.areInvalidatedByHost(event, described), readers);
   }
 

@@ -19,7 +19,6 @@ export class Premises {
   readonly #networks: readonly string[];
   readonly #awaited: LocalVms['awaited'];
   readonly #disputes: string;
-  readonly #hasEpochs: boolean;
 
   constructor(options: HostOptions, scope: Scope, host: Host, local: LocalVms) {
     this.#options = options;
@@ -28,7 +27,6 @@ export class Premises {
     this.#networks = host.report.networks;
     this.#awaited = local.awaited;
     this.#disputes = this.#currentDisputes(new Map());
-    this.#hasEpochs = options.agents.hasEpochs;
   }
 
   /** Whether a served network has been deleted, split, merged, or moved. */
@@ -48,7 +46,7 @@ export class Premises {
 
   /** @param described the disputes of each network as text, which all feeds share for one event */
   areInvalidatedByHost(event: HostEvent, described: Map<Network, string>): boolean {
-    if (this.#local.awaited !== this.#awaited || this.#options.agents.hasEpochs !== this.#hasEpochs) return true;
+    if (this.#local.awaited !== this.#awaited) return true;
     if (this.#currentDisputes(described) !== this.#disputes) return true;
     if (event.name !== this.#local.name) return false;
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);

@@ -17,10 +17,7 @@ const MAX_CONTENT = 256 * 1024;
 const MAX_NAME = 255;
 
 /** @throws PoolError `invalid_request` */
-export async function readHookCall(
-  body: string,
-  canStoreLifetimes: boolean,
-): Promise<{ call: HookCall; form: URLSearchParams }> {
+export async function readHookCall(body: string): Promise<{ call: HookCall; form: URLSearchParams }> {
   const [first = ''] = linesOf(body);
   if (first.length > MAX_FORM) throw invalid('body', 'its first line is too long: shorten the arguments and variables');
   const form = new URLSearchParams(first);
@@ -41,7 +38,7 @@ export async function readHookCall(
     program: choiceOf(form, 'program', ['', ...PROGRAMS]) || 'hook',
     files: choiceOf(form, 'files', ['names', 'all', 'none']),
     names: [...names],
-    entriesOf: (name) => entriesIn(contents.get(name) ?? '', canStoreLifetimes),
+    entriesOf: (name) => entriesIn(contents.get(name) ?? ''),
     note: form.get('note')?.split('\n', 1)[0] || undefined,
     bootId: form.get('boot') ?? '',
     releasesOnStop: form.get('release') === 'stop',
@@ -74,10 +71,10 @@ function* linesOf(text: string, start = 0): Generator<string> {
   }
 }
 
-function entriesIn(content: string, canStoreLifetimes: boolean): SavedEntry[] {
+function entriesIn(content: string): SavedEntry[] {
   return resultsIn(content).flatMap((result) => {
     const response = { results: [result] };
-    const entries = [...offeredEntriesOf([response], canStoreLifetimes)];
+    const entries = [...offeredEntriesOf([response])];
     return entries.flatMap((entry) =>
       typeof entry === 'string' ? [] : { entry, content: () => JSON.stringify(response) },
     );

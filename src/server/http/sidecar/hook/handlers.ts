@@ -1,7 +1,7 @@
 import type { HOOK_OPERATIONS } from '../../../../api/operations/hook.ts';
 import { vmIdField } from '../../../../api/validation/fields.ts';
 import { parseAddress } from '../../../../base/net/address.ts';
-import { type Allocations, invalidAddressError } from '../../../../core/allocations/allocations.ts';
+import { invalidAddressError } from '../../../../core/allocations/allocations.ts';
 import type { HookAllocations } from '../../../../core/hook/allocations.ts';
 import type { Hooks } from '../../../../core/hook/hooks.ts';
 import { hookRefusalOf } from '../../../../core/hook/messages.ts';
@@ -19,7 +19,6 @@ import { variablesOf, vmStartOf } from './start.ts';
 import { vmRunRefusalOf, vmRunRequestOf, vmRunVariablesOf } from './vm-run.ts';
 
 interface Services extends Pick<SightingUseCases, 'strangers'> {
-  readonly allocations: Allocations;
   readonly hooks: Hooks;
   readonly hookAllocations: HookAllocations;
   readonly hookReleases: HookReleases;
@@ -27,17 +26,16 @@ interface Services extends Pick<SightingUseCases, 'strangers'> {
 
 /** The handlers of config/vm-hook.sh and config/vm-run.sh. */
 export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof HOOK_OPERATIONS> {
-  const { allocations, hooks, hookAllocations, hookReleases, strangers } = services;
+  const { hooks, hookAllocations, hookReleases, strangers } = services;
   const view = new Views();
 
   return {
     'POST /api/v1/hook/start': async (ctx, { body }) => {
       const scope = scopeOf(ctx);
-      const canStoreLifetimes = allocations.canStoreLifetimes();
-      const { call, form } = await readHookCall(body, canStoreLifetimes);
+      const { call, form } = await readHookCall(body);
       const isVmRun = call.program === 'vm-run';
       const { requests, ...vm } = vmStartOf(form, call.host);
-      const wanted = isVmRun ? requests.map((each) => vmRunRequestOf(form, each, canStoreLifetimes)) : requests;
+      const wanted = isVmRun ? requests.map((each) => vmRunRequestOf(form, each)) : requests;
       const allocate = () => hookAllocations.allocate(scope, wanted);
       const { results, ...orders } = await hooks.start(scope, call, { ...vm, allocate });
 
@@ -54,7 +52,7 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
     },
 
     'POST /api/v1/hook/offer': async (ctx, { body }) => {
-      const { call } = await readHookCall(body, allocations.canStoreLifetimes());
+      const { call } = await readHookCall(body);
       respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), call));
     },
 

@@ -15,11 +15,7 @@ const MACHINE = /^[\da-f]{0,64}$/;
  *
  * @throws PoolError `invalid_request`
  */
-export function vmRunRequestOf(
-  form: URLSearchParams,
-  request: RequestedAllocation,
-  canStoreLifetimes: boolean,
-): RequestedAllocation {
+export function vmRunRequestOf(form: URLSearchParams, request: RequestedAllocation): RequestedAllocation {
   const lifetime = choiceOf(form, 'lifetime', ['run', 'kept']);
   const wished = form.get('wished_mac') ?? '';
   const mac = macWishOf(wished);
@@ -36,7 +32,7 @@ export function vmRunRequestOf(
 
   return {
     ...request,
-    attributes: canStoreLifetimes ? { lifetime, meta: { marks } } : {},
+    attributes: { lifetime, meta: { marks } },
     start: undefined, // its lifetime says that the VM runs
     takesOver: choiceOf(form, 'take_over', ['true', 'false']) === 'true',
     wishes: { ip: undefined, mac },

@@ -185,7 +185,6 @@ describe('with the hookscript alone', () => {
     assert.equal(await problems(), '');
   });
 
-
   it('a Proxmox VM is allocated the static address in its ipconfig0, and cannot start if that address is taken, excluded, or in another subnet', async (t) => {
     const { admin, pve1, ips, count } = await start(t, { all_guests: false });
     await admin.networks.update('lan', { ranges: ['10.9.0.2-10.9.0.3'], excluded: ['10.9.0.6'] });

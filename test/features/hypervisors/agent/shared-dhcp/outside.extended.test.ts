@@ -66,7 +66,6 @@ describe('an address outside the range', () => {
     await hv.caughtUp();
     assert.deepEqual(hv.lines('dhcp'), [`${macOf(1)},id:*,10.1.0.100`]);
   });
-
 });
 
 describe('doctor and keep_dhcp', () => {
