@@ -110,6 +110,19 @@ read_settings() {
   url=${IPPOOL_URL:-http://127.0.0.1:8080}
 }
 
+# refuse_former_name OLD NEW: fails if the settings or libvirt's wrapper have only a variable's name from release 1.2.0.
+refuse_former_name() {
+  file=$(grep -ls "^[^#]*$1=[^[:space:]]" "$settings" "$hooks/qemu" | head -n 1)
+  if [ -z "$file" ] || grep -qs "^[^#]*$2=[^[:space:]]" "$settings" "$hooks/qemu"; then return; fi
+  fail "$file sets $1, which this version's scripts no longer read: rename it to $2, and repeat this command"
+}
+
+# The hook refuses such names, so every start would fail.
+refuse_former_names() {
+  refuse_former_name IPPOOL_HOST IPPOOL_HYPERVISOR
+  refuse_former_name IPPOOL_NETWORK IPPOOL_VM_NETWORK
+}
+
 # post PATH SECONDS TYPE BODY: sets $status and $body, or fails without a response. Neither the body nor the token is an argument of
 # curl: a list can be too long, and ps would show the token.
 post() {
@@ -155,6 +168,7 @@ install_libvirt() {
     fail "$hooks/qemu exists: move any variables in it to $settings, and any other commands to a script in $hooks/qemu.d. Then delete it"
   fi
   read_settings
+  refuse_former_names
   ask_service || warn "the service at $url does not respond, and no VM can start without it"
 
   umask 022
@@ -182,6 +196,7 @@ update_copy() {
 
 # Prints nothing if there is nothing to do. libvirt opens its hook anew for each call, so it needs no restart.
 update() {
+  if has_wrapper || [ -d "$timer_copies" ]; then refuse_former_names; fi
   [ ! -d "$timer_copies" ] || copy_for_timers "$1"
   has_wrapper || return 0
   require_files vm-hook.sh libvirt/wrapper.sh
@@ -272,13 +287,14 @@ print_texts() {
 # releases nothing while most of the host's VMs are missing.
 end_leaks() {
   read_settings
+  refuse_former_name IPPOOL_HOST IPPOOL_HYPERVISOR
   grace=${IPPOOL_GRACE_SECONDS:-600}
   case $grace in *[!0-9]* | 0?*) fail "IPPOOL_GRACE_SECONDS is $grace: it must be a number of seconds" 2 ;; esac
   listing=${IPPOOL_LIST_COMMAND:-virsh --readonly --connect qemu:///system list --all --uuid}
   ids=$(sh -ec "$listing") || fail "no address is released, because this command has failed: $listing
 To use another one, set IPPOOL_LIST_COMMAND in $settings"
 
-  host=$(printf '%s\n' "${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-$(uname -n)}}" | json_strings)
+  host=$(printf '%s\n' "${IPPOOL_HYPERVISOR:-$(uname -n)}" | json_strings)
   live=$(printf '%s\n' "$ids" | json_strings)
   claims="\"complete\":true,\"allow_empty\":true,\"spare_most\":$1,\"grace_seconds\":$grace,\"dry_run\":false"
   post reconcile 50 application/json "{\"host\":$host,$claims,\"live\":[$live]}" || fail "no response from $url"

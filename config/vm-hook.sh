@@ -35,9 +35,7 @@ export LC_ALL=C
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
 release_on=${IPPOOL_RELEASE:-destroy}
-# IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
-default_networks=${IPPOOL_VM_NETWORK:-${IPPOOL_NETWORK:-default}}
-hypervisor=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
+hypervisor=${IPPOOL_HYPERVISOR:-}
 [ -n "$hypervisor" ] || read -r hypervisor 2>/dev/null </proc/sys/kernel/hostname || hypervisor=$(uname -n)
 read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id || boot=''
 # The hook works inside its folder, so relative paths become absolute.
@@ -71,13 +69,18 @@ usage() {
   fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP] | vm-hook.sh offer' 2
 }
 
+# refuse_former_name OLD VALUE NEW: to ignore a variable of release 1.2.0 would give VMs other addresses.
+refuse_former_name() {
+  [ -z "$2" ] || fail "this script no longer reads $1: rename it to $3. If $1 is meant for the server, set $3 too" 2
+}
+
 # Warns about defaults that are probably not what the user wants.
 check_defaults() {
   if [ -z "${IPPOOL_URL:-}" ] && [ "${IPPOOL_SERVER:-$url}" != "$url" ]; then
     warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
   fi
   case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
-  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$hypervisor in
+  case ${IPPOOL_HYPERVISOR:-}:$hypervisor in
     :localhost | :localhost.*) warn "hosts that share the name $hypervisor can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
   esac
 }
@@ -474,10 +477,11 @@ start() {
   shift 3
   [ $# -gt 0 ] || set -- "${IPPOOL_MAC:-}"
 
+  [ -n "${IPPOOL_VM_NETWORK:-}" ] || refuse_former_name IPPOOL_NETWORK "${IPPOOL_NETWORK:-}" IPPOOL_VM_NETWORK
   number=0 all_networks=''
   for mac; do # replaces each MAC with the fields of its NIC
     shift
-    number=$((number + 1)) networks=$default_networks
+    number=$((number + 1)) networks=${IPPOOL_VM_NETWORK:-default}
     eval "networks=\${IPPOOL_NETWORK_$number-\$networks}"
     set -- "$@" --data-urlencode "mac=$mac" --data-urlencode "networks=$networks"
     all_networks=$all_networks$networks
@@ -569,6 +573,7 @@ case ${IPPOOL_TAKE_OVER:-0} in
   *) fail "IPPOOL_TAKE_OVER is $IPPOOL_TAKE_OVER: it must be 1 or 0" 2 ;;
 esac
 [ $# -eq 1 ] || [ -n "${2:-}" ] || usage
+[ -n "${IPPOOL_HYPERVISOR:-}" ] || refuse_former_name IPPOOL_HOST "${IPPOOL_HOST:-}" IPPOOL_HYPERVISOR
 check_defaults
 umask 077
 trap '[ ! -e "$lock" ] || remove "$lock"' EXIT

@@ -42,8 +42,7 @@ environment=$(
 
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
 seconds=${IPPOOL_SECONDS:-15}
-# IPPOOL_HOST and IPPOOL_NETWORK are older names, which the server reads with other meanings.
-host=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
+host=${IPPOOL_HYPERVISOR:-}
 if [ -z "$host" ]; then
   read -r host 2>/dev/null </proc/sys/kernel/hostname || host=$(uname -n)
 fi
@@ -75,6 +74,11 @@ usage() {
   fail 'usage: vm-run.sh run ID [--bridge BRIDGE] [--user USER] [--keep] [--take-over] -- COMMAND... | vm-run.sh reap' 2
 }
 
+# refuse_former_name OLD VALUE NEW: to ignore a variable of release 1.2.0 would give VMs other addresses.
+refuse_former_name() {
+  [ -z "$2" ] || fail "this script no longer reads $1: rename it to $3. If $1 is meant for the server, set $3 too" 2
+}
+
 # The service
 
 # Warns about defaults that are probably not what the user wants.
@@ -83,7 +87,7 @@ check_defaults() {
     warn "this script ignores IPPOOL_SERVER, and uses $url: set IPPOOL_URL to choose the service"
   fi
   case ${url#*://}/ in 127.* | localhost[:/]* | '[::1]'*) return ;; esac
-  case ${IPPOOL_HYPERVISOR:-}${IPPOOL_HOST:-}:$host in
+  case ${IPPOOL_HYPERVISOR:-}:$host in
     :localhost | :localhost.*) warn "hosts that share the name $host can release each other's addresses: set IPPOOL_HYPERVISOR to a unique name" ;;
   esac
 }
@@ -523,7 +527,8 @@ finish() {
 
 run() {
   failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false ip='' lifetime=''
-  network=${IPPOOL_VM_NETWORK:-${IPPOOL_NETWORK:-default}}
+  [ -n "${IPPOOL_VM_NETWORK:-}" ] || refuse_former_name IPPOOL_NETWORK "${IPPOOL_NETWORK:-}" IPPOOL_VM_NETWORK
+  network=${IPPOOL_VM_NETWORK:-default}
   [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
   id=${1:-}
   case $id in
@@ -645,6 +650,7 @@ reap() {
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
+[ -n "${IPPOOL_HYPERVISOR:-}" ] || refuse_former_name IPPOOL_HOST "${IPPOOL_HOST:-}" IPPOOL_HYPERVISOR
 case $host in *[[:space:][:cntrl:]]*) fail "the host name \"$host\" has a space or a control character: set IPPOOL_HYPERVISOR to another" 2 ;; esac
 case ${1:-}:$# in
   run:*) shift && run "$@" ;;

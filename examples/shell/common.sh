@@ -8,10 +8,7 @@
 # They read IPPOOL_URL, and IPPOOL_TOKEN and IPPOOL_CACERT if the server needs
 # them. IPPOOL_HYPERVISOR chooses the host name at the first start.
 url=${IPPOOL_URL:-http://127.0.0.1:8080}
-# IPPOOL_HOST is an older name, which the server reads with another meaning.
-chosen=${IPPOOL_HYPERVISOR:-${IPPOOL_HOST:-}}
-variable=IPPOOL_HYPERVISOR
-[ -n "${IPPOOL_HYPERVISOR:-}" ] || variable=IPPOOL_HOST
+chosen=${IPPOOL_HYPERVISOR:-}
 
 warn() {
   printf '%s\n' "$*" >&2
@@ -21,6 +18,9 @@ fail() {
   warn "$@"
   exit 1
 }
+
+[ -n "$chosen" ] || [ -z "${IPPOOL_HOST:-}" ] ||
+  fail 'IPPOOL_HOST is a setting of the server: set IPPOOL_HYPERVISOR instead.'
 
 # send METHOD PATH [BODY]: prints the response. Neither the body nor the token
 # is an argument of curl: a list can be too long, and ps would show the token.
@@ -107,7 +107,7 @@ host_name() {
   name=$(grep -s . vms/.host) ||
     fail "$PWD/vms/.host is missing or empty. Start a VM first, or mount vms/."
   [ "${chosen:-$name}" = "$name" ] ||
-    warn "$variable is ignored, because $PWD/vms/.host names the host $name."
+    warn "IPPOOL_HYPERVISOR is ignored, because $PWD/vms/.host names the host $name."
   printf '%s\n' "$name"
 }
 

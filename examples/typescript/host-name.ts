@@ -4,10 +4,10 @@ import { link, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 
-// IPPOOL_HOST is an older name, which the server reads with another meaning.
-const [variable, chosen] = process.env.IPPOOL_HYPERVISOR
-  ? ['IPPOOL_HYPERVISOR', process.env.IPPOOL_HYPERVISOR]
-  : ['IPPOOL_HOST', process.env.IPPOOL_HOST];
+const chosen = process.env.IPPOOL_HYPERVISOR;
+if (!chosen && process.env.IPPOOL_HOST) {
+  throw new Error('IPPOOL_HOST is a setting of the server: set IPPOOL_HYPERVISOR instead.');
+}
 
 /**
  * Stores the name under which ippool records the VMs of a folder, unless it has one. A new container thus keeps the name. It is
@@ -44,6 +44,6 @@ export async function loadHostName(folder: string): Promise<string> {
   await createHostName(folder);
 
   const name = (await readFile(file, 'utf8')).trim();
-  if (chosen && chosen !== name) console.warn(`${variable} is ignored, because ${file} names the host ${name}.`);
+  if (chosen && chosen !== name) console.warn(`IPPOOL_HYPERVISOR is ignored, because ${file} names the host ${name}.`);
   return name;
 }

@@ -105,6 +105,19 @@ describe('hook-host.sh update', { skip }, () => {
     assert.deepEqual(await host.run('config/hook-host.sh update'), SILENT);
   });
 
+  it('keeps the copy while the settings have only the former name of a variable, which the new hook would refuse', async (t) => {
+    const host = await start(t);
+    const { before, read } = installOutdated(host);
+    writeFileSync(host.settingsFile, 'export IPPOOL_NETWORK=lan\n', { flag: 'a' });
+
+    const { code, stderr } = await host.run('config/hook-host.sh update');
+    assert.match(stderr, /sets IPPOOL_NETWORK, .* rename it to IPPOOL_VM_NETWORK/);
+    assert.deepEqual([code, read()], [1, before]);
+
+    writeFileSync(host.settingsFile, 'export IPPOOL_VM_NETWORK=lan\n', { flag: 'a' });
+    assert.equal((await host.run('config/hook-host.sh update')).code, 0);
+  });
+
   it('keeps the copy while the service is that of 1.2.0', { skip: missingProgram(previousRelease) }, async (t) => {
     const command = [process.execPath, previousRelease('dist/main.js')] as const;
     const server = await startServer({ command, args: ['--memory'] });

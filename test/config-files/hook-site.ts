@@ -43,7 +43,7 @@ export async function makeSite(t: TestContext) {
 
   const client = () => new Client({ server: server.url });
   const attempt = (words: string, env: Env = {}) =>
-    runHook({ folder, url, seconds: '100', env: { IPPOOL_HOST: 'hv1', ...env } }, words.split(' '));
+    runHook({ folder, url, seconds: '100', env: { IPPOOL_HYPERVISOR: 'hv1', ...env } }, words.split(' '));
   return {
     url,
     folder,

@@ -30,7 +30,7 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
 </domain>
 `;
     const libvirt = (host: string, operation: string, sub: string) =>
-      runHook({ folder, url: server.url, env: { IPPOOL_HOST: host }, stdin }, ['My VM', operation, sub, '-']);
+      runHook({ folder, url: server.url, env: { IPPOOL_HYPERVISOR: host }, stdin }, ['My VM', operation, sub, '-']);
     const silent = { code: 0, stdout: '', stderr: '' };
     for (const operation of ['prepare', 'start', 'started']) {
       assert.deepEqual(await libvirt('a', operation, 'begin'), silent);

@@ -23,10 +23,10 @@ async function makeSite(t: TestContext, { network = {}, env = {}, shell = undefi
 
   /** @param call the host, followed by the hook's arguments */
   const attempt = (call: string, more: Env = {}, stdin = '') => {
-    const [IPPOOL_HOST, ...args] = call.split(' ');
+    const [IPPOOL_HYPERVISOR, ...args] = call.split(' ');
     service.pass(1000);
     return runHook(
-      { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST, ...env, ...more }, stdin, shell },
+      { folder, url: service.url, seconds: '100', env: { IPPOOL_HYPERVISOR, ...env, ...more }, stdin, shell },
       args,
     );
   };
@@ -234,7 +234,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   it("the remedy for a response from a VM's former network leaves its current address protected", async (t) => {
     const { service, attempt, hook, pool } = await makeSite(t);
     await service.client.networks.add({ name: 'lab', cidr: '10.7.0.0/24' });
-    const former = ipIn((await attempt('hv1 start a', { IPPOOL_NETWORK: 'lab' })).stdout);
+    const former = ipIn((await attempt('hv1 start a', { IPPOOL_VM_NETWORK: 'lab' })).stdout);
     await hook('hv1 start a');
     await service.restartWith([]);
 
@@ -279,7 +279,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     // With a size limit of 0 and that signal ignored, each write to a file fails, as on a full disk.
     const shell = join(folder, 'full-disk');
     fs.writeFileSync(shell, '#!/bin/sh\ntrap "" XFSZ; ulimit -f 0; exec "$@"\n', { mode: 0o755 });
-    const surroundings = { folder, url: service.url, seconds: '100', env: { IPPOOL_HOST: 'hv1' }, shell };
+    const surroundings = { folder, url: service.url, seconds: '100', env: { IPPOOL_HYPERVISOR: 'hv1' }, shell };
     const again = await runHook(surroundings, ['start', 'a']);
     assert.deepEqual([again.code, ipIn(again.stdout), again.stderr], [0, ip, '']);
 
@@ -294,7 +294,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   });
 
   it('a start that ippool refuses after a loss says how to add the network again', async (t) => {
-    const { service, attempt, hook } = await makeSite(t, { env: { IPPOOL_NETWORK: 'lab' } });
+    const { service, attempt, hook } = await makeSite(t, { env: { IPPOOL_VM_NETWORK: 'lab' } });
     await service.client.networks.add({ name: 'lab', cidr: '10.7.0.0/24' });
     await hook('hv1 start web');
     await service.restartWith([]);

@@ -45,7 +45,7 @@ async function makeMachine(t: TestContext) {
   reboot();
 
   const attempt = (words: string, more: Env = {}) => {
-    const env = { HOOK, IPPOOL_HOST: 'hv1', IPPOOL_RUN_DIR: '', ...more };
+    const env = { HOOK, IPPOOL_HYPERVISOR: 'hv1', IPPOOL_RUN_DIR: '', ...more };
     return runHook({ folder: site.folder, url: site.url, seconds: '100', wrapper, env }, words.split(' '));
   };
   return {
@@ -85,11 +85,11 @@ describe('the default folder of config/vm-hook.sh', { skip }, () => {
     const { root, hook, responses } = await makeMachine(t);
     const SETUP = 'mount -n -t tmpfs -o ro none /var/lib';
     await hook('start a', { SETUP, HOME: join(root, 'home') });
-    await hook('start b', { SETUP, HOME: '/nonexistent', IPPOOL_HOST: 'hv1b' });
+    await hook('start b', { SETUP, HOME: '/nonexistent', IPPOOL_HYPERVISOR: 'hv1b' });
     await hook('start c', {
       SETUP: `${SETUP}; mount -n -t tmpfs -o ro none /var/tmp`,
       HOME: '/nonexistent',
-      IPPOOL_HOST: 'hv1c',
+      IPPOOL_HYPERVISOR: 'hv1c',
     });
     assert.deepEqual(responses(), [
       '/dev/shm/ippool-vm-hook-0 c',

@@ -109,7 +109,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('vm-hook.sh allocates addresses in two networks for a NIC with a MAC, and releases all at once', async () => {
-    const env = { IPPOOL_NETWORK: 'default,six', IPPOOL_NIC: 'eth1', IPPOOL_MAC: '52:54:00:00:00:07' };
+    const env = { IPPOOL_VM_NETWORK: 'default,six', IPPOOL_NIC: 'eth1', IPPOOL_MAC: '52:54:00:00:00:07' };
     const { stdout, stderr } = await hookWith(env, 'start', 'vm-dual');
     assert.match(
       stdout,
@@ -129,6 +129,19 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await list(), []);
   });
 
+  it('vm-hook.sh refuses the former name of a variable without its successor, and allocates nothing', async () => {
+    const before = await allocations();
+    for (const [env, advice] of [
+      [{ IPPOOL_HOST: 'hv1', IPPOOL_HYPERVISOR: '' }, /IPPOOL_HOST: rename it to IPPOOL_HYPERVISOR/],
+      [{ IPPOOL_NETWORK: 'six' }, /IPPOOL_NETWORK: rename it to IPPOOL_VM_NETWORK/],
+    ] as const) {
+      const { code, stderr } = await hookWith(env, 'start', 'vm-former');
+      assert.equal(code, 2);
+      assert.match(stderr, advice);
+    }
+    assert.deepEqual(await allocations(), before);
+  });
+
   it('vm-hook.sh prefers IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK to the variables that the server reads too', async () => {
     const forServer = { IPPOOL_HOST: 'not a name', IPPOOL_NETWORK: '192.0.2.0/24' };
     const env = { ...forServer, IPPOOL_HYPERVISOR: 'hv1', IPPOOL_VM_NETWORK: 'six' };
@@ -136,7 +149,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(stderr, '');
     assert.match(ipIn(stdout), /^fd00:9::/);
 
-    assert.match((await hookWith({ IPPOOL_HOST: 'hv2' }, 'destroy', 'vm-new')).stderr, /IPPOOL_HYPERVISOR to hv1 /);
+    assert.match((await hookWith({ IPPOOL_HYPERVISOR: 'hv2' }, 'destroy', 'vm-new')).stderr, /IPPOOL_HYPERVISOR to hv1 /);
     assert.deepEqual(await hookWith(env, 'destroy', 'vm-new'), { code: 0, stdout: '', stderr: '' });
   });
 
@@ -154,8 +167,8 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('a migrated VM keeps its address when the source host runs "vm-hook.sh destroy" after the migration', async () => {
-    const a = { IPPOOL_HOST: 'a' };
-    const b = { IPPOOL_HOST: 'b' };
+    const a = { IPPOOL_HYPERVISOR: 'a' };
+    const b = { IPPOOL_HYPERVISOR: 'b' };
     const ip = ipIn((await hookWith(a, 'start', 'vm-m')).stdout);
     assert.equal(ipIn((await hookWith(b, 'migrate-begin', 'vm-m')).stdout), ip);
     assert.equal(ipIn((await hookWith(b, 'start', 'vm-m')).stdout), ip);
@@ -166,10 +179,10 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('vm-hook.sh warns that it released nothing if ippool has the VM on another host or with another address', async () => {
-    const ip = ipIn((await hookWith({ IPPOOL_HOST: 'hv1' }, 'start', 'vm-h')).stdout);
+    const ip = ipIn((await hookWith({ IPPOOL_HYPERVISOR: 'hv1' }, 'start', 'vm-h')).stdout);
     for (const verb of ['stop', 'destroy']) {
       const { code, stdout, stderr } = await hookWith(
-        { IPPOOL_HOST: 'hv1.example.test', IPPOOL_RELEASE: 'stop' },
+        { IPPOOL_HYPERVISOR: 'hv1.example.test', IPPOOL_RELEASE: 'stop' },
         verb,
         'vm-h',
       );
@@ -179,10 +192,10 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
         /^ippool: warning: Nothing was released: .* not on hv1\.example\.test\. .*IPPOOL_HYPERVISOR to hv1 /,
       );
     }
-    const late = await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', '10.9.8.1');
+    const late = await hookWith({ IPPOOL_HYPERVISOR: 'hv1' }, 'destroy', 'vm-h', '10.9.8.1');
     assert.equal(late.code, 0);
     assert.match(late.stderr, /^ippool: warning: .*10\.9\.8\.1/);
-    assert.equal((await hookWith({ IPPOOL_HOST: 'hv1' }, 'destroy', 'vm-h', ip)).stderr, '');
+    assert.equal((await hookWith({ IPPOOL_HYPERVISOR: 'hv1' }, 'destroy', 'vm-h', ip)).stderr, '');
     assert.deepEqual(await allocations(), []);
   });
 
@@ -199,7 +212,7 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   });
 
   it('with IPPOOL_MAC=auto, vm-hook.sh prints the MAC that ippool has chosen for each address', async () => {
-    const env = { IPPOOL_MAC: 'auto', IPPOOL_NETWORK: 'default,six' };
+    const env = { IPPOOL_MAC: 'auto', IPPOOL_VM_NETWORK: 'default,six' };
     for (const verb of ['start', 'start', 'migrate-begin', 'migrate-end']) {
       const { stdout } = await hookWith(env, verb, 'vm-auto');
       const stored = (await (await fetch(`${server.url}/api/v1/allocations?vm_id=vm-auto`)).json()) as {
@@ -220,8 +233,8 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
       fixed_macs: { '10.7.0.2': '00:50:56:00:00:01' },
     });
     await client.allocations.create({ network: 'default', vm_id: 'labeled', labels: { fixed_mac: 'aa' } });
-    const start = async (vm: string, IPPOOL_NETWORK: string) =>
-      (await runHook({ folder, url: own.url, env: { IPPOOL_NETWORK } }, ['start', vm])).stdout.match(/^.*MAC.*$/gm);
+    const start = async (vm: string, IPPOOL_VM_NETWORK: string) =>
+      (await runHook({ folder, url: own.url, env: { IPPOOL_VM_NETWORK } }, ['start', vm])).stdout.match(/^.*MAC.*$/gm);
     assert.deepEqual(await start('a', 'rented'), ["FIXED_MAC='00:50:56:00:00:01'"]);
     assert.deepEqual(await start('a', 'default,rented'), ["FIXED_MAC_2='00:50:56:00:00:01'"]);
     assert.equal(await start('b', 'rented'), null);
@@ -231,8 +244,8 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
   it("vm-hook.sh records each VM's hypervisor, so that reclaiming one hypervisor's leaked addresses does not affect VMs on other hypervisors", async (t) => {
     const own = await startServer({ args: ['--memory'] });
     t.after(() => own.kill('SIGKILL'));
-    for (const [vm, IPPOOL_HOST] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' })) {
-      await runHook({ folder, url: own.url, env: { IPPOOL_HOST } }, ['start', vm]);
+    for (const [vm, IPPOOL_HYPERVISOR] of Object.entries({ kept: 'h1', gone: 'h1', other: 'h2' })) {
+      await runHook({ folder, url: own.url, env: { IPPOOL_HYPERVISOR } }, ['start', vm]);
     }
     const client = new Client({ server: own.url });
     for (let run = 0; run < 2; run++) {

@@ -312,7 +312,7 @@ describe('config/vm-hook.sh offer', { skip: missingTools({ curl: 'curl' }) }, ()
 
   it('after a loss, a new VM starts once each host has run "offer" with the folder of its starts', async (t) => {
     const site = await makeSite(t);
-    const hv2 = { IPPOOL_HOST: 'hv2', IPPOOL_RUN_DIR: join(site.folder, 'of-hv2') };
+    const hv2 = { IPPOOL_HYPERVISOR: 'hv2', IPPOOL_RUN_DIR: join(site.folder, 'of-hv2') };
     await site.hook('start db', hv2);
     await site.hook('start web');
     const wrong = { ...hv2, IPPOOL_RUN_DIR: join(site.folder, 'wrong') };

@@ -233,23 +233,22 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('IPPOOL_HYPERVISOR and IPPOOL_VM_NETWORK win over the older names, unless they are empty', async () => {
-    for (const variables of [
-      'IPPOOL_HYPERVISOR=h1 IPPOOL_VM_NETWORK=shared IPPOOL_HOST=0.0.0.0 IPPOOL_NETWORK=10.200.0.0/25',
-      'IPPOOL_HYPERVISOR= IPPOOL_VM_NETWORK= IPPOOL_HOST=h1 IPPOOL_NETWORK=shared',
-    ]) {
-      await start('a --bridge br0', variables); // only the network "shared" works with a bridge
-      assert.deepEqual(await allocated('host'), ['h1']);
-      await reboot();
-      assert.equal(await run(`${variables} vm-run.sh reap 2>&1 >/dev/null`), '');
-      await assertNothingLeft();
-    }
+  it("vm-run.sh refuses the former name of a variable, unless its successor is set", async () => {
+    await assertRefused('IPPOOL_NETWORK=shared vm-run.sh run a -- true', 2, /rename it to IPPOOL_VM_NETWORK/);
+    await assertRefused('IPPOOL_HYPERVISOR= IPPOOL_HOST=h1 vm-run.sh reap', 2, /rename it to IPPOOL_HYPERVISOR/);
+
+    const variables = 'IPPOOL_HYPERVISOR=h1 IPPOOL_VM_NETWORK=shared IPPOOL_HOST=0.0.0.0 IPPOOL_NETWORK=10.200.0.0/25';
+    await start('a --bridge br0', variables); // only the network "shared" works with a bridge
+    assert.deepEqual(await allocated('host'), ['h1']);
+    await reboot();
+    assert.equal(await run(`${variables} vm-run.sh reap 2>&1 >/dev/null`), '');
+    await assertNothingLeft();
   });
 
   it('after a reboot, "vm-run.sh reap" releases the addresses of only the VMs that vm-run.sh started on this host', async () => {
     await api('POST', 'ip/allocate', { vm_id: 'elsewhere', host: 'h2', lifetime: 'run' });
     await api('POST', 'ip/allocate', { vm_id: 'hooked', host: await run('uname -n') });
-    await start("'a+{b}' --bridge br0", 'IPPOOL_NETWORK=shared');
+    await start("'a+{b}' --bridge br0", 'IPPOOL_VM_NETWORK=shared');
     await reboot();
     await run('vm-run.sh reap');
     assert.deepEqual(await allocated(), ['elsewhere', 'hooked']);
@@ -321,8 +320,8 @@ describe('config/vm-run.sh', { skip }, () => {
       `mkdir -p h2; printf '#!/bin/sh\\nexec nsenter -t 1 -n /usr/bin/curl "$@"\\n' > h2/curl; chmod +x h2/curl`,
     );
     const onH2 = (line: string) =>
-      `IPPOOL_HOST=h2 PATH=$PWD/h2:$PATH unshare --net --mount sh -c ${quoted(`mount -t tmpfs none /run && ${line}`)}`;
-    await start('a', 'IPPOOL_HOST=h1');
+      `IPPOOL_HYPERVISOR=h2 PATH=$PWD/h2:$PATH unshare --net --mount sh -c ${quoted(`mount -t tmpfs none /run && ${line}`)}`;
+    await start('a', 'IPPOOL_HYPERVISOR=h1');
     const ips = await allocated('ip');
     await assertRefused(onH2('vm-run.sh run a -- touch started'), 125, /h1.*--take-over/);
     await run(`test ! -e started; ${onH2('vm-run.sh reap')}`);
@@ -331,7 +330,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(onH2(`vm-run.sh run a --take-over -- vmm -daemonize`));
     await kill('qemu');
     await exitCode();
-    await run('IPPOOL_HOST=h1 vm-run.sh reap');
+    await run('IPPOOL_HYPERVISOR=h1 vm-run.sh reap');
     assert.deepEqual([await allocated('host'), await allocated('ip'), await taps()], [['h2'], ips, []]);
   });
 
@@ -353,7 +352,7 @@ describe('config/vm-run.sh', { skip }, () => {
       subnet_length: 30,
       pools: [{ name: 'short', range: '10.2.0.0/24', ttl: 3600 }],
     });
-    const line = `IPPOOL_NETWORK=leased vm-run.sh run a -- ${BRIEF}`;
+    const line = `IPPOOL_VM_NETWORK=leased vm-run.sh run a -- ${BRIEF}`;
     await assertRefused(line, 125, /would expire while a runs/);
     await assertNothingLeft();
     await api('POST', 'allocations', { network: 'leased', vm_id: 'a' });
@@ -369,9 +368,9 @@ describe('config/vm-run.sh', { skip }, () => {
 
   it('vm-run.sh does not give a new VM a released subnet until the VM that still uses the subnet has exited', async () => {
     await api('POST', 'networks', { name: 'single', cidr: '10.3.0.0/30', subnet_length: 30 });
-    await run(`IPPOOL_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
+    await run(`IPPOOL_VM_NETWORK=single vm-run.sh run a --keep -- ${DETACHED}`);
     await api('DELETE', 'vms/a');
-    const line = `IPPOOL_NETWORK=single vm-run.sh run b -- vmm -daemonize`;
+    const line = `IPPOOL_VM_NETWORK=single vm-run.sh run b -- vmm -daemonize`;
     await assertRefused(line, 125, /10\.3\.0\.0\/30 is already in use on vm-\w+/);
     assert.deepEqual([await allocated(), await taps()], [[], ['a']]);
     await kill('qemu');
@@ -381,7 +380,7 @@ describe('config/vm-run.sh', { skip }, () => {
 
   it('"vm-run.sh --bridge" attaches the VM\'s tap device with the bridge\'s MTU, and includes the DNS server in the ip= kernel parameter', async () => {
     const show = `sh -c 'echo $VM_KERNEL_IP; ip -brief address show $VM_TAP; ip link show $VM_TAP; exec "$@"' sh ${BRIEF}`;
-    const line = `IPPOOL_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
+    const line = `IPPOOL_VM_NETWORK=shared vm-run.sh run a --bridge br0 -- ${show}`;
     const shown = await run(line);
     assert.match(
       shown,
@@ -405,7 +404,7 @@ describe('config/vm-run.sh', { skip }, () => {
       ['narrow', '--bridge br0', /^1300 mtu 1400\n$/],
       ['jumbo', '--bridge br0', /warning: .* MTU 9000, .*br0.*\n1400 mtu 1400\n$/],
     ] as const) {
-      await assertRefused(`IPPOOL_NETWORK=${network} vm-run.sh run a ${flags} -- ${show}`, 3, output);
+      await assertRefused(`IPPOOL_VM_NETWORK=${network} vm-run.sh run a ${flags} -- ${show}`, 3, output);
     }
   });
 
@@ -470,7 +469,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await api('POST', 'networks', { name: 'lan', vrf, cidr: '172.16.0.0/24', subnet_length: 30, strategy: 'lowest' });
     await run('ip link add lan0 up type bridge');
     t.after(() => run('ip link delete lan0'));
-    const line = 'IPPOOL_NETWORK=lan vm-run.sh run a -- false';
+    const line = 'IPPOOL_VM_NETWORK=lan vm-run.sh run a -- false';
     const lan = 'ip address add 172.16.5.10/16 dev lan0';
     for (const [setup, message] of [
       ['ip address add 172.16.0.2/16 dev lan0', /172\.16\.0\.2, which is this host's address on lan0/],
@@ -491,13 +490,13 @@ describe('config/vm-run.sh', { skip }, () => {
 
     await api('POST', 'networks', { name: 'bridged', vrf, cidr: '172.16.5.8/29', gateway: '172.16.5.9' });
     await assertRefused(
-      'IPPOOL_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
+      'IPPOOL_VM_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
       125,
       /172\.16\.5\.10 is this host's address on lan0/,
     );
     await run('ip route add 192.0.2.0/24 via 172.16.5.11');
     await assertRefused(
-      'IPPOOL_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
+      'IPPOOL_VM_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
       125,
       /172\.16\.5\.11 is a next hop on lan0/,
     );
@@ -507,7 +506,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await api('POST', 'networks', { name: 'edge', cidr: '172.17.0.0/29', gateway: '172.17.0.1', strategy: 'lowest' });
     await run('ip link add edge0 up type bridge; ip address add 172.17.0.1/29 dev edge0');
     t.after(() => run('ip link delete edge0'));
-    const line = (id: string) => `IPPOOL_NETWORK=edge vm-run.sh run ${id} --bridge edge0 -- ${BRIEF}`;
+    const line = (id: string) => `IPPOOL_VM_NETWORK=edge vm-run.sh run ${id} --bridge edge0 -- ${BRIEF}`;
     // The note of the router's address is from the previous release.
     await run(`${line('router').replace('vm-run', 'vm-run-previous')}; ip route add 192.0.2.0/24 via 172.17.0.2`);
     await run(line('router'));
@@ -524,7 +523,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await run(`rm -r /run/ippool-vm-run; ${line('router')}`);
     await assertNothingLeft();
     // The VM has crashed with its allocation, on a host that has no note of it.
-    await start('router --bridge edge0', 'IPPOOL_NETWORK=edge');
+    await start('router --bridge edge0', 'IPPOOL_VM_NETWORK=edge');
     await reboot();
     await run(`rm /var/lib/ippool-vm-run/edge0-*; ${line('router')}`);
   });
@@ -532,7 +531,7 @@ describe('config/vm-run.sh', { skip }, () => {
   it('vm-run.sh prints a warning that the service sends only in a header', async () => {
     await run('ippool network add 10.33.0.0/24 --name seen --gateway first');
     await run(`echo 52:54:00:00:01:50 10.33.0.50 > ethers; ippool import ethers`);
-    const line = 'IPPOOL_NETWORK=seen IPPOOL_MAC=52:54:00:00:01:50 vm-run.sh run a --bridge br0 -- false';
+    const line = 'IPPOOL_VM_NETWORK=seen IPPOOL_MAC=52:54:00:00:01:50 vm-run.sh run a --bridge br0 -- false';
     await assertRefused(line, 1, /^ippool: warning: .*10\.33\.0\.50.*\n$/);
     await run('ippool release 10.33.0.50');
   });
@@ -573,9 +572,7 @@ describe('config/vm-run.sh', { skip }, () => {
         await warningsWith(`IPPOOL_URL=${REMOTE}`),
         /^ippool: warning: .*localhost\.localdomain.*set IPPOOL_HYPERVISOR.*\n$/,
       );
-      for (const name of ['IPPOOL_HYPERVISOR', 'IPPOOL_HOST']) {
-        assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} ${name}=h1`), '');
-      }
+      assert.equal(await warningsWith(`IPPOOL_SERVER=${REMOTE} IPPOOL_URL=${REMOTE} IPPOOL_HYPERVISOR=h1`), '');
     });
   }
 
@@ -600,8 +597,8 @@ describe('config/vm-run.sh', { skip }, () => {
       ['vm-run.sh run a --kep -- true', 2, /unknown option --kep/],
       ['vm-run.sh run a --bridge -- true', 2, /--bridge needs/],
       ["vm-run.sh run 'a\"b' -- true", 2, /"a"b" is invalid/],
-      ['IPPOOL_NETWORK=a,b vm-run.sh run a -- true', 2, /only one network/],
-      ["IPPOOL_HOST='a b' vm-run.sh reap", 2, /set IPPOOL_HYPERVISOR/],
+      ['IPPOOL_VM_NETWORK=a,b vm-run.sh run a -- true', 2, /only one network/],
+      ["IPPOOL_HYPERVISOR='a b' vm-run.sh reap", 2, /set IPPOOL_HYPERVISOR/],
       ['IPPOOL_NIC=eth1 vm-run.sh run a -- true', 2, /IPPOOL_NIC/],
       [`busybox sh ${quoted(VM_RUN)} reap`, 1, /install iproute2/], // that shell prefers its own ip
       ['vm-run.sh run a --user -- true', 2, /--user needs/],
@@ -609,8 +606,8 @@ describe('config/vm-run.sh', { skip }, () => {
       ['vm-run.sh run stats -- true', 125, /VM_ID is invalid/],
       ['vm-run.sh run a --bridge lo -- true', 125, /lo is not a Linux bridge/],
       ['vm-run.sh run a --bridge br0 -- true', 125, /omit --bridge/],
-      ['IPPOOL_NETWORK=shared vm-run.sh run a --keep -- true', 125, /add --bridge/],
-      ["IPPOOL_NETWORK='no\"ne' vm-run.sh run a -- true", 125, /no"ne/],
+      ['IPPOOL_VM_NETWORK=shared vm-run.sh run a --keep -- true', 125, /add --bridge/],
+      ["IPPOOL_VM_NETWORK='no\"ne' vm-run.sh run a -- true", 125, /no"ne/],
       ['IPPOOL_MAC=none vm-run.sh run a -- true', 125, /IPPOOL_MAC is invalid: "none" is/],
     ] as const) {
       await assertRefused(line, code, message);

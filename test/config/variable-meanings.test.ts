@@ -34,7 +34,7 @@ const scripts = () =>
 const commands = () => variablesIn(['src/cli'], /\/(?:connect\/.*|command|agent)\.ts$/, /\b(IPPOOL_[A-Z_]*[A-Z])\b/g);
 
 describe('the meanings of a variable', () => {
-  it("the scripts read none of the server's variables, except for two older names", () => {
+  it("the scripts read none of the server's variables, except to refuse two former names", () => {
     assert.deepEqual(shared(scripts(), server()), ['IPPOOL_HOST', 'IPPOOL_NETWORK']);
     // vm-hook.sh appends the number of an interface.
     assert.deepEqual(

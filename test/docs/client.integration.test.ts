@@ -219,17 +219,20 @@ describe(PAGE, () => {
     await assert.rejects(main('start', 'old'), /Cannot start old/);
   });
 
-  it('in an empty folder, the orchestrator takes IPPOOL_HYPERVISOR, or else IPPOOL_HOST, only if that host has no VMs', async (t) => {
+  it('in an empty folder, the orchestrator takes IPPOOL_HYPERVISOR only if that host has no VMs', async (t) => {
     const server = await startServer({ args: ['--memory'] });
     t.after(() => server.kill('SIGKILL'));
     const mounted = makeHost(t, server.url);
     const unmounted = makeHost(t, server.url);
     Object.assign(mounted.options.env, { IPPOOL_HYPERVISOR: 'hv1', IPPOOL_HOST: '0.0.0.0' });
-    Object.assign(unmounted.options.env, { IPPOOL_HYPERVISOR: '', IPPOOL_HOST: 'hv1' });
+    Object.assign(unmounted.options.env, { IPPOOL_HYPERVISOR: 'hv1' });
 
     await mounted.main('create');
     await assert.rejects(unmounted.main('create'), /ippool has VMs of hv1/);
     await assert.rejects(unmounted.main('clean-up'), /\.host is missing/);
+
+    Object.assign(unmounted.options.env, { IPPOOL_HYPERVISOR: '', IPPOOL_HOST: 'hv1' });
+    await assert.rejects(unmounted.main('create'), /set IPPOOL_HYPERVISOR instead/);
   });
 
   it('the orchestrator advises NODE_EXTRA_CA_CERTS for an unknown CA, but not for a certificate for another host name', async (t) => {

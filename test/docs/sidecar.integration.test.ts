@@ -103,7 +103,7 @@ describe(PAGE, { skip }, () => {
     assert.match(await host.run('./clean-up.sh'), /^Released \S+ of db3\nReleased \S+ of db4\n$/);
 
     assert.match(
-      await failure(host, 'mv vms unmounted; mkdir vms; IPPOOL_HOST=$(cat unmounted/.host) ./clean-up.sh'),
+      await failure(host, 'mv vms unmounted; mkdir vms; IPPOOL_HYPERVISOR=$(cat unmounted/.host) ./clean-up.sh'),
       /vms\/\.host is missing/,
     );
     const marked = "ippool list --json | jq -r '.[] | .vm_id + .missing_since' | sort";
@@ -170,9 +170,9 @@ describe(PAGE, { skip }, () => {
       /^Started web1 .*\nDeleted web1\n$/,
     );
     assert.match(await run('IPPOOL_HYPERVISOR=hv-2 ./clean-up.sh'), /IPPOOL_HYPERVISOR is ignored, .* hv-1/);
-    // The older name counts only if the newer one is empty or not set.
+    // The former name is refused only without its successor.
     assert.equal(await run('IPPOOL_HOST=hv-2 ./clean-up.sh'), '');
-    assert.match(await run('IPPOOL_HYPERVISOR= IPPOOL_HOST=hv-2 ./clean-up.sh'), /IPPOOL_HOST is ignored, .* hv-1/);
+    assert.match(await run('IPPOOL_HYPERVISOR= IPPOOL_HOST=hv-2 ./clean-up.sh 2>&1 || true'), /set IPPOOL_HYPERVISOR/);
 
     const plain = 'IPPOOL_TOKEN=$(cat admin.token) ippool token create plain --role allocator --quiet';
     assert.match(await run(`IPPOOL_TOKEN=$(${plain}) ./start-vm.sh web2`), /did not accept the list.*\nStarted web2/);
