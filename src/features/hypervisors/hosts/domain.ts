@@ -34,7 +34,7 @@ export interface LocalRequest {
   readonly force: boolean;
   /** Set if the host claims a guest that has started without the service: the seconds since that start. See takeovers.ts. */
   readonly runningFor?: number | undefined;
-  /** The epoch that the agent has seen last. Older agents and other programs send none. */
+  /** The epoch that the agent has seen last. Other programs may send none. */
   readonly epoch: number | undefined;
   /** The hosts that the service has asked about the VM, and that no longer run it. The service sets this field, not the agent. */
   readonly vacated?: readonly string[];

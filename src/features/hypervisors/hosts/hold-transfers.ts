@@ -80,8 +80,8 @@ export class HoldTransfers {
   }
 
   /**
-   * Whether a host can take over a hold. An old agent, which sends no version, ignores addresses that guests bring along, and would
-   * confirm the hold at once.
+   * Whether a host can take over a hold. A stored report without a version may be from an agent of 0.1.0, which ignores addresses that
+   * guests bring along, and would confirm the hold at once.
    */
   #canTake(host: string, network: Network): boolean {
     const { hosts } = this.#options;

@@ -30,7 +30,7 @@ import type { HostOptions } from './options.ts';
 /** Names the VM that an agent changes. */
 interface Subject {
   readonly vmId: string;
-  /** The epoch that the agent has seen last. Older agents and other programs send none. */
+  /** The epoch that the agent has seen last. Other programs may send none. */
   readonly epoch: number | undefined;
 }
 

@@ -18,7 +18,7 @@ const FORGET_MS = STORE_MS + 90_000;
  */
 const REPLACE_MS = HOUR_MS;
 
-/** The agent that sends a request. Older agents and other programs send only the name of the host. */
+/** The agent that sends a request. Other programs may send only the name of the host. */
 export interface CallingAgent {
   readonly host: string;
   readonly version?: string | undefined;

@@ -107,8 +107,7 @@ export class LocalVms {
     const dhcp = allocations.flatMap(({ network, allocation }) => {
       const address = this.served.all.includes(network) ? this.served.addressOf(network, allocation) : undefined;
       if (address?.mac === undefined) return [];
-      // An address without a host is marked as temporary for older agents: they do not know the field `guarded`, and assume that no hold
-      // protects such an address.
+      // The API calls an address without a host temporary. It gets short leases, and a Proxmox node does not offer it to its peers.
       const isTemporary = address.isTemporary || allocation.attributes.host === undefined;
       const isGuarded = agents.protects(network, allocation);
       const renewAt = renewalTimeOf({ network, allocation });

@@ -64,13 +64,12 @@ export interface AgentReport {
 
 /**
  * Refuses a report from a host that was declared dead, because the report may have been sent before that and must not revive the host. An
- * agent that is really running repeats the report with the epoch from this error. Older agents are exempt, because they would not repeat
- * it.
+ * agent that is really running repeats the report with the epoch from this error.
  *
  * @throws PoolError `stale_request`
  */
 export function refuseLateReport(host: Host | undefined, agent: CallingAgent, { epoch }: AgentReport): void {
-  if (!host?.death || agent.version === undefined || epoch === host.death.at) return;
+  if (!host?.death || epoch === host.death.at) return;
   const text = `Host ${agent.host} was declared dead. If it is running again, repeat this report with X-Epoch: ${host.death.at}`;
   throw new PoolError('stale_request', text, { host: agent.host, epoch: host.death.at });
 }

@@ -134,7 +134,7 @@ function refuseSecondStart(hosts: HostTable, situation: VmSituation): void {
 
 /**
  * Determines the source host of an incoming migration, and refuses the migration while that host is uncertain, because a failed migration
- * returns the VM to its source. Older agents are not refused, because they would not wait.
+ * returns the VM to its source.
  *
  * @returns the source host if only the VM's holds show it; undefined if the VM's addresses already name it
  */
@@ -143,7 +143,7 @@ function sourceOfMigration(hosts: HostTable, situation: VmSituation): string | u
   const targets = existing.flatMap(({ allocation }) => allocation.attributes.migrating_to ?? []);
   const rivals = targets.length > 0 ? [] : rivalsOf(hosts, situation);
   const awaited = rivals.length > 1 ? rivals : targets.filter((target) => target !== local.name);
-  if (awaited.length === 0 || request.epoch === undefined) return rivals[0];
+  if (awaited.length === 0) return rivals[0];
   const text = `It is not known yet on which host ${request.vmId} runs: wait until the agent on ${awaited.join(' and ')} has reported, or declare a host dead that is off`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id: request.vmId, awaited });
 }

@@ -121,7 +121,7 @@ function followAgent({ hosts, statuses }: Sources, subject: WhySubject, host: Ho
   const agent = agentLink(statuses.statusOf(scope, host, false), now);
   if (agent.status !== 'ok') return { agent };
   if (!reports_guests) {
-    const remedy = `Upgrade the agent on ${name} and all nodes of the service, or see the log of the agent`;
+    const remedy = `Its reports about guests fail: see journalctl -u ippool-agent on ${name}`;
     const lease = unknownLink('The agent does not report leases', remedy);
     const start = unknownLink('The agent does not report whether the VM runs');
     return { agent, dnsmasq: fromProblems(subject, host), start, lease };
@@ -188,7 +188,7 @@ function faultOf(
   return fault && brokenBy(kind, scope, fault.text, `dnsmasq cannot serve ${ip}`);
 }
 
-/** Derives a finding from the host's problems, for an older agent that does not report which addresses a problem affects. */
+/** Derives a finding from the host's problems, while the agent's reports about guests, which name the affected addresses, fail. */
 function fromProblems({ scope }: WhySubject, { report: { problems, networks } }: Host): LinkFinding {
   const first = problems.find((problem) => !isAboutLoss(problem));
   if (first === undefined) return okLink('The agent reports no problem');

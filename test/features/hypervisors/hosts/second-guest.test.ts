@@ -113,11 +113,11 @@ describe('a VM whose migration has not been reported', () => {
     assert.deepEqual([vm.host, vm.migrating_to], ['hv2', 'hv3']);
   });
 
-  it("a host with an older agent version may receive a migrating VM before the VM's previous migration is reported as complete", async (t) => {
+  it("a caller without a version or an epoch cannot receive a VM before the VM's previous migration is reported as complete", async (t) => {
     const { hv2, epoch, register } = await startRunning(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
-    const older = await register(4, {});
-    assert.equal((await older.declare(1, { reason: 'migrate' })).vm.migrating_to, 'hv4');
+    const plain = await register(4, {});
+    await assert.rejects(plain.declare(1, { reason: 'migrate' }), { code: 'host_mismatch', message: /not known yet/ });
   });
 });
 

@@ -10,7 +10,7 @@ export const machineOf = (number: number): AgentIdentity => ({
 });
 
 interface AgentOptions {
-  /** Without it, the agent sends no headers, like that of an earlier release. */
+  /** Without it, the agent sends no headers, like another program. */
   readonly identity?: AgentIdentity;
   readonly networks?: string[];
 }
