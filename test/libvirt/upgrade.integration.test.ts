@@ -101,6 +101,23 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
 
     if (!keepsAgentsRunning) return;
 
+    it('setup names a copy of the hook from 0.1.0, and leaves the running agent alone until it is gone', async () => {
+      const [, hv2] = site.hosts;
+      const copy = '/etc/libvirt/hooks/qemu.d/mine';
+      const pid = () => hv2.run('systemctl show --property MainPID ippool-agent');
+      await hv2.run(`sed 's/X-Hook-Version/X-Other/' /etc/libvirt/hooks/qemu.d/ippool > ${copy}; chmod +x ${copy}`);
+      const earlier = await pid();
+      await hv2.install();
+
+      assert.match(await hv2.run('ippool setup upgrade 2>&1'), /mine is a hook of ippool 0\.1\.0.*not restarted/s);
+      assert.match(await hv2.run('! ippool setup libvirt 2>&1'), /mine is a hook of ippool 0\.1\.0/);
+      assert.match((await brokenLinks(hv2)).join('\n'), /mine is outdated, so the agent refuses every start/);
+      assert.equal(await pid(), earlier);
+
+      await hv2.run(`rm ${copy}; ippool setup upgrade`);
+      assert.notEqual(await pid(), earlier);
+    });
+
     it('setup upgrade limits who may query dnsmasq, without restarting it, and setup libvirt has done so too', async () => {
       const [, hv2] = site.hosts;
       const pid = () => hv2.run('cat /var/lib/ippool-dnsmasq/bridge-br0/pid');

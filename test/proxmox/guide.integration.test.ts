@@ -101,7 +101,8 @@ describe('a Proxmox node', { skip: missingHypervisor() }, () => {
       sed "s/--header 'X-Hook-Version: 2'//" ${HOOK} > older-hook`);
     assert.match(await node.run(`${HOOK} 120 ipconfig 2>&1 >/dev/null`), /^ippool: warning: .* the MTU$/m);
     assert.match(await node.run('qm config 120'), /^ipconfig\d: ip=10\.20\.0\.100\//m);
-    assert.doesNotMatch(await node.run('sh older-hook 120 ipconfig 2>&1; qm set 120 --delete ipconfig0'), /warning/);
+    await assertFails(node, 'sh older-hook 120 ipconfig', /hookscript is too old/);
+    await node.run('qm set 120 --delete ipconfig0');
   });
 
   it('the Proxmox hookscript allocates no address for templates or for containers without IP settings, and explains invalid calls', async () => {

@@ -1,6 +1,6 @@
 import { shellWord } from '../../base/shell-quote.ts';
 import { type AgentSettings, type Binding, usesHook } from '../../features/hypervisors/agent/settings.ts';
-import { HOOK_PATHS, isCurrentHook, missingHooks, oldHooks } from '../setup/libvirt/hooks.ts';
+import { HOOK_PATHS, isCurrentHook, missingHooks, oldHooks, versionlessHooks } from '../setup/libvirt/hooks.ts';
 import { Libvirtd, type LibvirtNetwork } from '../setup/libvirt/libvirtd.ts';
 import { ANNOUNCE_DHCPV6, includeOption, networkFactsOf } from '../setup/libvirt/network-xml.ts';
 import type { Programs } from '../setup/programs.ts';
@@ -119,6 +119,9 @@ function checkHooks(settings: AgentSettings, programs: Programs): Diagnosis[] {
     other === undefined
       ? (checkHookSettings(settings) ?? [])
       : doctorOnly('advice', problem(about, `${other} is missing, outdated, or not executable`, REPAIR)),
+    ...versionlessHooks().map((path) =>
+      problem(about, `${path} is outdated, so the agent refuses every start`, `delete it, and ${REPAIR}`),
+    ),
     ...oldHooks().map((old) => problem(about, `the hook ${old} also allocates, with vm-hook.sh`, REPAIR)),
     programs.find('curl') ? [] : problem(about, 'they need curl, which is not installed', 'install curl'),
   ].flat();

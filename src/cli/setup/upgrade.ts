@@ -4,7 +4,7 @@ import { agentUnit } from './agent.ts';
 import { checksumMoveSteps, checksumSteps, checksumUnit } from './checksums.ts';
 import { dnsmasqUnit, dnsRuleSteps } from './dnsmasq.ts';
 import { repointingSteps, shadowingProgram } from './installation.ts';
-import { allHooks, planHooks } from './libvirt/hooks.ts';
+import { allHooks, planHooks, versionlessHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
 import { planExactNames } from './proxmox/exact-names.ts';
@@ -12,7 +12,7 @@ import { Proxmox } from './proxmox/proxmox.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
 import { planNodeUpgrade } from './server/node/upgrade.ts';
-import { joinPlans, planOf, setupRefusal, type SetupStep, type StepPlan } from './steps.ts';
+import { joinPlans, planOf, setupRefusal, type StepPlan } from './steps.ts';
 import { hasSystemd } from './systemd.ts';
 import { requireRunnable } from './unit-program.ts';
 
@@ -31,6 +31,7 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   const migration = isBound || record.has_service ? recordSteps(record) : [];
   const shadow = shadowingProgram();
   const node = await planNodeUpgrade(programs);
+  const hooks = isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]);
 
   return joinPlans(
     // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
@@ -42,24 +43,33 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
     planOf(migration),
     await planServiceUpgrade(programs),
     isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planExactNames() : planOf([]),
-    planOf(await agentUpgradeSteps(programs)),
+    // The hooks come before the agent, which refuses the starts of an outdated one.
+    planOf(allHooks().flatMap(repointingSteps)),
+    hooks,
+    await planAgentUpgrade(programs, hooks),
     planOf(others.flatMap((unit) => unit.updateSteps())),
     planOf(await dnsRuleSteps(record.segments, programs)),
-    planOf(allHooks().flatMap(repointingSteps)),
-    isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]),
     node,
     { steps: [], notes: shadow ? [shadow.join('. Remove it with: ')] : [] },
   );
 }
 
-async function agentUpgradeSteps(programs: Programs): Promise<SetupStep[]> {
+/** Leaves the running agent alone while a hook stays whose starts the new agent would refuse. */
+async function planAgentUpgrade(programs: Programs, hooks: StepPlan): Promise<StepPlan> {
   const unit = agentUnit(programs);
-  if (!(await unit.shouldRun())) return unit.updateSteps();
+  if (!(await unit.shouldRun())) return planOf(unit.updateSteps());
+
+  const [outdated] = hooks.steps.length === 0 ? versionlessHooks() : [];
+  if (outdated !== undefined) {
+    const note = `The agent is not restarted, because it would refuse every start through ${outdated}.`;
+    return { steps: unit.updateSteps(), notes: [note] };
+  }
+
   await requireRunnable(unit, programs);
-  return [...unit.updateSteps(), unit.launchStep('Restart')];
+  return planOf([...unit.updateSteps(), unit.launchStep('Restart')]);
 }
 
-/** Older hooks work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
+/** The hooks of 1.2.0 work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
 async function planHookUpgrade(programs: Programs): Promise<StepPlan> {
   try {
     const settings = readSettings();

@@ -164,7 +164,7 @@ async function compare(host: Host, { hook, isKnown }: Case, first: number, pairs
     }
   }
   const output = await host.run(`${EXPORT_SETTINGS}
-    post() { curl --silent --fail --unix-socket ${SOCKET} --data-binary @$1.domain http://agent/libvirt/$2; }
+    post() { curl --silent --fail -H X-Hook-Version:2 --unix-socket ${SOCKET} --data-binary @$1.domain http://agent/libvirt/$2; }
     bare() { post $1 prepare; }
     hook() { ${hook}; }
     timed() { began=$EPOCHREALTIME; $1 $2 > /dev/null; echo $1 $began $EPOCHREALTIME; }

@@ -101,7 +101,7 @@ async function boot(number: number): Promise<void> {
 
 /** Makes the request of libvirt's hook, which the test driver does not call. */
 async function hook(operation: string, number: number): Promise<string> {
-  const request = { method: 'POST', headers: { connection: 'close' }, body: xmlOf(number) };
+  const request = { method: 'POST', headers: { connection: 'close', 'x-hook-version': '2' }, body: xmlOf(number) };
   const response = await nodeFetch(AGENT_SOCKET)(`http://agent/libvirt/${operation}`, request);
   const text = await response.text();
   assert.ok(response.ok, text);

@@ -50,6 +50,11 @@ export function planHooks(settings: AgentSettings, programs: Programs): StepPlan
       `${join(FOLDER, mixed)} calls vm-hook.sh among other things. Remove that call, which setup replaces`,
     );
   }
+  const outdated = versionlessHooks().find((path) => !HOOK_PATHS.includes(path));
+  if (outdated !== undefined) {
+    throw setupRefusal(`${outdated} is a hook of ippool 0.1.0. Delete it, after moving any commands of your own to another hook`);
+  }
+
   const install = () => {
     for (const path of HOOK_PATHS) writeSetupFile(path, LIBVIRT_HOOK, 0o755);
     const written = [FOLDER, ...HOOK_PATHS.flatMap((path) => [dirname(path), path])];
@@ -95,7 +100,7 @@ export function isCurrentHook(path: string): boolean {
   return isWritten(path, LIBVIRT_HOOK, 0o755);
 }
 
-/** The paths of ippool's hooks that libvirt cannot run. A hook that is edited, older, or has another name may work, so it is accepted. */
+/** The paths of ippool's hooks that libvirt cannot run. A hook that is edited or has another name may work, so it is accepted. */
 export function missingHooks(): string[] {
   const old = oldHooks();
   const mayWork = (name: string) => {
@@ -105,6 +110,15 @@ export function missingHooks(): string[] {
   return HOOK_PATHS.filter(
     (path) => !isRunnable(path) && !hooksIn(FOLDER, basename(dirname(path), '.d')).some(mayWork),
   );
+}
+
+/** The paths of the copies of the agent's hook from 0.1.0, whose starts the agent refuses. */
+export function versionlessHooks(): string[] {
+  const paths = [...hooksIn(FOLDER, 'qemu'), ...hooksIn(FOLDER, 'network')].map((name) => join(FOLDER, name));
+  return paths.filter((path) => {
+    const text = isRunnable(path) ? (readTextIfExists(path) ?? '') : '';
+    return text.includes('http://agent/libvirt/') && !/X-Hook-Version/i.test(text);
+  });
 }
 
 /** The hooks that are config/vm-hook.sh or call it, relative to libvirt's folder of hooks. */

@@ -103,7 +103,7 @@ function post(
       run.hooks.add(end);
       const answer = async () => {
         await stage.wait(1, run.process);
-        return handler(input, 2, isForced, hasManagedSave, isFailedStart);
+        return handler(input, { isOutdated: false, isForced, hasManagedSave, isFailedStart });
       };
       answer().then(
         (text) => end({ isOk: true, text }),

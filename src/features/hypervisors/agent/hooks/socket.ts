@@ -7,21 +7,20 @@ import { text } from 'node:stream/consumers';
 import { setImmediate } from 'node:timers/promises';
 import { PoolError } from '../../../../base/errors.ts';
 
-/**
- * Handles a request: it receives the request's body, and returns the response's body. If it throws, the user sees the error's message.
- *
- * @param hookVersion 1 for a hook that does not state its version
- * @param isForced whether the hook has a permit from `ippool force` for this start. The permit outlives a restart of the agent
- * @param hasManagedSave whether the hook has found a managed save of a libvirt domain that resumes
- * @param isFailedStart whether libvirt has stopped a domain before it called the hook `started`. Hooks before 0.6.0 do not say
- */
-export type Handler = (
-  body: string,
-  hookVersion: number,
-  isForced: boolean,
-  hasManagedSave: boolean,
-  isFailedStart?: boolean,
-) => string | Promise<string>;
+/** What a hook says in its headers. Users keep their copies of the hooks, so the names of the headers never change. */
+export interface HookHeaders {
+  /** Whether the hook states no version, as those of 0.1.0 do. */
+  readonly isOutdated: boolean;
+  /** Whether the hook has a permit from `ippool force` for this start. The permit outlives a restart of the agent. */
+  readonly isForced: boolean;
+  /** Whether the hook has found a managed save of a libvirt domain that resumes. */
+  readonly hasManagedSave: boolean;
+  /** Whether libvirt has stopped a domain before it called the hook `started`. */
+  readonly isFailedStart: boolean;
+}
+
+/** Handles a request: it receives the request's body, and returns the response's body. If it throws, the user sees the error's message. */
+export type Handler = (body: string, headers: HookHeaders) => string | Promise<string>;
 
 /** The handlers, keyed by method and path, such as `GET /status`. */
 export type Routes = Readonly<Record<string, Handler>>;
@@ -59,11 +58,16 @@ async function answer(request: IncomingMessage, routes: Routes): Promise<[status
   const handler = routes[route];
   if (!handler) return [404, `The agent does not know ${route}. Run ippool setup again to update the hook`];
   try {
-    const version = Number(request.headers['x-hook-version'] ?? 1);
     const says = (header: string) => request.headers[header] === 'yes';
+    const headers = {
+      isOutdated: request.headers['x-hook-version'] === undefined,
+      isForced: says('x-forced'),
+      hasManagedSave: says('x-managed-save'),
+      isFailedStart: says('x-failed-start'),
+    };
     const body = await text(request);
     if (await hasHungUp(request)) return [409, 'The hook has stopped waiting'];
-    return [200, await handler(body, version, says('x-forced'), says('x-managed-save'), says('x-failed-start'))];
+    return [200, await handler(body, headers)];
   } catch (error) {
     return [error instanceof SyntaxError ? 400 : 409, (error as Error).message];
   }

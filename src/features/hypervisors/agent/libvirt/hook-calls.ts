@@ -44,12 +44,6 @@ interface Migration {
   isOffline: boolean;
 }
 
-/** What a hook of version 2 or later reports about a start. Older hooks pass on neither tickets nor `restore`. */
-interface Start {
-  /** The ticket in the domain's XML, if it has one. */
-  readonly ticket: string | undefined;
-}
-
 /**
  * Answers libvirt's hooks, and tracks the starts and migrations in progress, which reconciliation must not disturb. It never calls libvirt,
  * which would deadlock.
@@ -105,15 +99,23 @@ export class LibvirtHookCalls {
     });
   }
 
-  /** @param start undefined for a hook of version 1 */
-  async prepare(domain: DomainDefinition, start?: Start): Promise<Served | undefined> {
+  /** Refuses the call of a hook from 0.1.0, which passes on neither tickets nor `restore`. */
+  refuseOutdated(domain: DomainDefinition): Promise<unknown> {
+    const text =
+      'A libvirt hook of this host is from ippool 0.1.0, and cannot check resumes and migrations. ' +
+      'Delete your own copy of it in /etc/libvirt/hooks, and run ippool setup libvirt';
+    return this.#serve(domain, () => Promise.reject(new Error(text)));
+  }
+
+  /** @param ticket the ticket in the domain's XML, if it has one */
+  async prepare(domain: DomainDefinition, ticket?: string): Promise<Served | undefined> {
     const { uuid } = domain;
     const migration = this.#migrations.get(uuid);
-    if (start && migration?.isOffline === false && start.ticket !== migration.ticket) this.#migrations.delete(uuid);
-    const resumes = start ? false : undefined; // a guest that resumes was already checked by `restore`
+    if (migration?.isOffline === false && ticket !== migration.ticket) this.#migrations.delete(uuid);
     try {
+      // A guest that resumes was already checked by `restore`.
       return await this.#serve(domain, (vm, force) =>
-        this.#attempt(vm, () => this.#agent.starts.start(vm, { force, resumes })).finally(() => {
+        this.#attempt(vm, () => this.#agent.starts.start(vm, { force, resumes: false })).finally(() => {
           if (force) this.#forcedVms.set(uuid, vm);
         }),
       );

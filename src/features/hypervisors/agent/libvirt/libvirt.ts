@@ -12,7 +12,7 @@ import { type DomainDefinition, parseDomain, parsePort } from '../../../../base/
 import { storedTicket, storedVersion, ticketIn, withTicket } from '../../../../base/linux/libvirt/ticket.ts';
 import { UUID } from '../../../../base/linux/libvirt/virsh.ts';
 import type { Agent, Served } from '../agent.ts';
-import { type Handler, type Routes, serveSocket } from '../hooks/socket.ts';
+import { type Handler, type HookHeaders, type Routes, serveSocket } from '../hooks/socket.ts';
 import { findLocalVms } from '../vm-facts.ts';
 import { isLibvirtActive, wouldStartLibvirt } from './activation.ts';
 import { DomainDeletions } from './deletions.ts';
@@ -137,31 +137,33 @@ export function connectLibvirt(
   const hook =
     (
       parse: (xml: string) => DomainDefinition,
-      call: (domain: DomainDefinition, xml: string, hookVersion: number, hasManagedSave: boolean) => Promise<string>,
+      call: (domain: DomainDefinition, xml: string, headers: HookHeaders) => Promise<string>,
     ): Handler =>
-    (xml, hookVersion, isForced, hasManagedSave) => {
+    (xml, headers) => {
       const domain = domainIn(xml, parse);
-      const run = () => call(domain, xml, hookVersion, hasManagedSave);
-      return isForced ? hooks.whileForced(domain.uuid, run) : run();
+      const run = () => call(domain, xml, headers);
+      return headers.isForced ? hooks.whileForced(domain.uuid, run) : run();
     };
 
   const routes: Routes = {
-    'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, version) => {
+    'POST /libvirt/prepare': hook(parseDomain, async (domain, xml, { isOutdated }) => {
+      if (isOutdated) return hooks.refuseOutdated(domain).then(() => '');
       await beforeStart(domain);
-      return answer(await hooks.prepare(domain, version >= 2 ? { ticket: ticketOf(domain, xml) } : undefined));
+      return answer(await hooks.prepare(domain, ticketOf(domain, xml)));
     }),
     // A failure of dnsmasq is ignored here. `prepare` reports it next, and libvirt then fails the start or the migration.
-    'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, _version, hasManagedSave) => {
+    'POST /libvirt/restore': hook(parseDomain, async (domain, _xml, { hasManagedSave }) => {
       await beforeStart(domain);
       await hooks.restore(domain, hasManagedSave);
       return '';
     }),
-    'POST /libvirt/migrate': hook(parseDomain, async (domain, xml, version) => {
+    'POST /libvirt/migrate': hook(parseDomain, async (domain, xml, { isOutdated }) => {
+      if (isOutdated) return hooks.refuseOutdated(domain).then(() => '');
       await stops.catchUp();
       const ticket = await hooks.migrate(domain, libvirt.storedVersion?.(domain.name));
-      return version >= 2 ? withTicket(xml, ticket) : '';
+      return withTicket(xml, ticket);
     }),
-    'POST /libvirt/release': async (xml, _version, _isForced, _hasManagedSave, isFailedStart = false) => {
+    'POST /libvirt/release': async (xml, { isFailedStart }) => {
       const domain = domainIn(xml, parseDomain);
       reconciler.names.add(domain);
       // An earlier guest may have migrated away unseen. Its stop must not be mistaken for the end of this start.
@@ -188,7 +190,7 @@ export function connectLibvirt(
       if (known?.vm.nics.length) return renderConfig(known.vm, 'env').text;
       throw new Error(`${body.trim()} has no address on this host. It gets one when it starts on a bound network`);
     },
-    'POST /libvirt/force': async (body, _version, hookHasPermit) => {
+    'POST /libvirt/force': async (body, { isForced: hookHasPermit }) => {
       const uuid = await uuidOf(body, domains);
       if (!hookHasPermit) agent.gate.force(uuid, uuid);
       return agent.gate.forceText(uuid, body.trim());

@@ -61,18 +61,18 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
 
   /** Wraps the handler of a command that a user runs, and refuses guests that are not served or not on this node. */
   const command = (
-    run: (guest: ProxmoxGuest, cluster: ProxmoxCluster, hookVersion: number) => ReturnType<Handler>,
+    run: (guest: ProxmoxGuest, cluster: ProxmoxCluster, isOutdated: boolean) => ReturnType<Handler>,
   ): Handler => {
-    return async (vmid, hookVersion) => {
+    return async (vmid, { isOutdated }) => {
       const { cluster, config, guest } = await find(vmid);
       if (!guest) throw new Error(`${guestLabelOf(config)} ${whyUnserved(config, hooks.guests)}`);
       if (config.node !== cluster.node) throw new Error(`${guestLabelOf(config)} is on ${config.node}. Run this there`);
-      return run(guest, cluster, hookVersion);
+      return run(guest, cluster, isOutdated);
     };
   };
 
   const socket = await serveSocket(agent.settings.socket, {
-    'POST /proxmox/pre-start': async (vmid, _hookVersion, isForced) => {
+    'POST /proxmox/pre-start': async (vmid, { isForced }) => {
       const { cluster, guest } = await find(vmid);
       if (!guest) return '';
 
@@ -93,13 +93,11 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
     },
     'POST /proxmox/post-start': settle,
     'POST /proxmox/post-stop': settle,
-    'POST /proxmox/ipconfig': command(async (guest, cluster, hookVersion) => {
+    'POST /proxmox/ipconfig': command(async (guest, cluster, isOutdated) => {
+      // Such a hookscript would pass the warnings to `qm set`.
+      if (isOutdated) throw new Error('This hookscript is too old. Run ippool setup proxmox, and use the one that it installs');
       const warnings: string[] = [];
-      const args = await hooks.ipconfig(guest, cluster, (text) => {
-        // The first version of the hookscript passes every line to `qm set`.
-        if (hookVersion < 2) log.warn(`VM ${guest.config.vmid}: ${text}`);
-        else warnings.push(`warning: ${text}\n`);
-      });
+      const args = await hooks.ipconfig(guest, cluster, (text) => warnings.push(`warning: ${text}\n`));
       return [...warnings, args].join('');
     }),
     'POST /proxmox/show': command(async ({ id, config }) => {

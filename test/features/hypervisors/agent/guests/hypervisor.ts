@@ -21,7 +21,7 @@ const agent = await Agent.open(withDefaults({ host: 'hv1', server, state_dir: re
 agent.vms.inspect().complete();
 const hooks = new LibvirtHookCalls(agent);
 await serveSocket('/run/hv1.sock', {
-  'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml), { ticket: undefined }))?.failure ?? '',
+  'POST /prepare': async (xml) => (await hooks.prepare(parseDomain(xml)))?.failure ?? '',
   'POST /release': (xml) => hooks.release(parseDomain(xml), false).then(() => ''),
   'POST /pause': (xml) => (agent.guests.setPaused(new Set([parseDomain(xml).uuid])), ''),
   'POST /inspect': (xml) => (agent.vms.inspect().nics([localVmOf(parseDomain(xml), agent)], () => true), ''),

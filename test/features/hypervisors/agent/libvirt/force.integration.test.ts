@@ -239,7 +239,7 @@ describe('a forced start whose hook has stopped waiting', () => {
     const path = join(hv2.hv.settings.state_dir, 'agent.sock');
     const calls: Promise<string>[] = [];
     const socket = await serveSocket(path, {
-      'POST /prepare': (xml, _, isForced) => calls[calls.push(hv2.hook('prepare', xml, isForced)) - 1]!,
+      'POST /prepare': (xml, { isForced }) => calls[calls.push(hv2.hook('prepare', xml, isForced)) - 1]!,
       'GET /ready': () => '',
     });
     t.after(() => socket.close());
@@ -250,6 +250,15 @@ describe('a forced start whose hook has stopped waiting', () => {
     await promisify(execFile)('curl', [...curl, 'http://agent/ready']);
     await Promise.all(calls);
     assert.deepEqual([(await admin.vms.get(uuidOf(1))).host, servedBy(hv2)], ['hv1', []]);
+  });
+
+  it('the agent refuses a start through a hook that states no version, names the remedy, and allocates nothing', async (t) => {
+    const { admin, hv1 } = await start(t);
+    hv1.hasOutdatedHook = true;
+    for (const operation of ['prepare', 'migrate']) {
+      await assert.rejects(hv1.hook(operation, xmlOf(7)), /from ippool 0\.1\.0.*ippool setup libvirt/);
+    }
+    await assert.rejects(admin.vms.get(uuidOf(7)), { status: 404 });
   });
 
   it('the agent does not take a VM from another host if the hook times out while the agent is processing a forced start', async (t) => {

@@ -32,9 +32,9 @@ describe('the calls of a hook without tickets for an incoming migration', () => 
         vms: { get: () => ({ state: 'incoming' }), stopped: slow('stopped') },
         starts: { receive: slow('receive'), start: slow('start') },
       } as unknown as Agent);
-      await hooks.migrate(DOMAIN);
+      const ticket = await hooks.migrate(DOMAIN);
       t.mock.timers.tick(pauseMs);
-      await hooks.prepare(DOMAIN);
+      await hooks.prepare(DOMAIN, ticket);
       assert.deepEqual(calls, expected);
     });
   }

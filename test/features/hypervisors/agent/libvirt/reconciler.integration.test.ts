@@ -204,9 +204,9 @@ describe('reconciling with libvirt', () => {
   it('the agent leaves a migration pending until libvirt shows that it has finished', async () => {
     await client.vms.set(uuidOf(7), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(7) }] });
     const placement = () => client.vms.get(uuidOf(7)).then(({ host, migrating_to }) => [host, migrating_to]);
-    await hooks.migrate(domainOf(7));
+    const ticket = await hooks.migrate(domainOf(7));
     await pass(libvirtWith());
-    await hooks.prepare(domainOf(7));
+    await hooks.prepare(domainOf(7), ticket);
     hooks = new LibvirtHookCalls(agent); // as after a restart of the agent
     await pass(libvirtWith(domainOf(7)));
     assert.deepEqual(await placement(), ['hv2', 'hv1']);
@@ -217,10 +217,10 @@ describe('reconciling with libvirt', () => {
   it('after a failed incoming migration, the agent refuses an ordinary start of that VM instead of treating it as the migration', async () => {
     await client.vms.set(uuidOf(13), { host: 'hv2', nics: [{ name: 'eth0', networks: ['default'], mac: macOf(13) }] });
     const first = await hooks.migrate(domainOf(13));
-    await assert.rejects(hooks.prepare(domainOf(13), { ticket: undefined }), /host hv2.*force/);
+    await assert.rejects(hooks.prepare(domainOf(13)), /host hv2.*force/);
     await hooks.migrate(domainOf(13));
-    await assert.rejects(hooks.prepare(domainOf(13), { ticket: first }), /host hv2.*force/);
-    await hooks.prepare(domainOf(13), { ticket: await hooks.migrate(domainOf(13)) });
+    await assert.rejects(hooks.prepare(domainOf(13), first), /host hv2.*force/);
+    await hooks.prepare(domainOf(13), await hooks.migrate(domainOf(13)));
     assert.equal(agent.vms.get(uuidOf(13))?.state, 'incoming');
   });
 

@@ -130,7 +130,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
   });
 
   it('during a migration, the libvirt hook sends its own version to the agent, and prints the domain XML that the agent returns', async () => {
-    await serve((xml, version) => `${xml}<!-- ${version} -->`);
+    await serve((xml, { isOutdated }) => `${xml}<!-- ${isOutdated ? 1 : 2} -->`);
     for (const xml of [BOUND, UNBOUND]) {
       assert.deepEqual(await call('migrate', xml), { ...SILENT, stdout: `${xml}<!-- 2 -->` });
     }
@@ -307,7 +307,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
 
     it('the libvirt hook tells the agent that a start is forced, even if the agent was down when ippool force ran', async () => {
       await force();
-      await serve((_xml, _version, isForced) => String(isForced));
+      await serve((_xml, { isForced }) => String(isForced));
       assert.equal((await call('prepare', BOUND)).stdout, 'true');
       await call('started', BOUND);
       assert.equal((await call('prepare', BOUND)).stdout, 'false');
@@ -328,7 +328,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
     });
 
     it('the libvirt hook sends a force command with the X-Forced header, which tells the agent that the hook keeps count of forced starts', async () => {
-      await serve((_name, _version, isForced) => String(isForced), ['force']);
+      await serve((_name, { isForced }) => String(isForced), ['force']);
       assert.equal((await force()).stdout, 'true');
       await call('started', BOUND);
     });

@@ -40,6 +40,7 @@ export class LibvirtHost {
   bootId = 'first';
   /** The version of every stored definition. Undefined: the agent cannot find their files. */
   storedVersion: string | undefined;
+  hasOutdatedHook = false;
   #routes: Routes = {};
   #stopWatching: (() => Promise<void>) | undefined;
   #listener: LibvirtEventListener | undefined;
@@ -100,11 +101,11 @@ export class LibvirtHost {
   /** Sends what the hook sends. @returns what it prints */
   async hook(operation: string, input: string, isForced = false): Promise<string> {
     const hasManagedSave = [...this.domains.values()].some(({ xml, state }) => xml === input && state === 'managed');
-    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, 2, isForced, hasManagedSave);
+    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, { isForced, hasManagedSave, isOutdated: this.hasOutdatedHook });
   }
 
   async status() {
-    return JSON.parse(await (this.#routes['GET /status'] ?? assert.fail())('', 2));
+    return JSON.parse(await (this.#routes['GET /status'] ?? assert.fail())('', {}));
   }
 
   /** Resolves after a pass that has begun after this call. */
@@ -143,7 +144,7 @@ export class LibvirtHost {
 
   async endFailedStart(number: number): Promise<void> {
     const domain = this.domain(number);
-    await this.#routes['POST /libvirt/release']!(domain.xml, 2, false, false, true);
+    await this.#routes['POST /libvirt/release']!(domain.xml, { isFailedStart: true });
     domain.state = 'unknown';
   }
 
