@@ -149,7 +149,10 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.equal(stderr, '');
     assert.match(ipIn(stdout), /^fd00:9::/);
 
-    assert.match((await hookWith({ IPPOOL_HYPERVISOR: 'hv2' }, 'destroy', 'vm-new')).stderr, /IPPOOL_HYPERVISOR to hv1 /);
+    assert.match(
+      (await hookWith({ IPPOOL_HYPERVISOR: 'hv2' }, 'destroy', 'vm-new')).stderr,
+      /IPPOOL_HYPERVISOR to hv1 /,
+    );
     assert.deepEqual(await hookWith(env, 'destroy', 'vm-new'), { code: 0, stdout: '', stderr: '' });
   });
 

@@ -53,7 +53,10 @@ export function hookCallsOf(root: string, serverRoot = root) {
 
 function runHook(root: string, settings: Record<string, string>, call: string): Promise<object> {
   // The calls are the keys of the recording, so they keep the names that 1.2.0 has read besides these.
-  const words = call.replace('IPPOOL_HOST=', 'IPPOOL_HYPERVISOR=').replace('IPPOOL_NETWORK=', 'IPPOOL_VM_NETWORK=').split(' ');
+  const words = call
+    .replace('IPPOOL_HOST=', 'IPPOOL_HYPERVISOR=')
+    .replace('IPPOOL_NETWORK=', 'IPPOOL_VM_NETWORK=')
+    .split(' ');
   const variables = words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]);
   const env = { PATH: process.env.PATH, ...settings, IPPOOL_HYPERVISOR: 'source', ...Object.fromEntries(variables) };
   return new Promise((resolve) => {

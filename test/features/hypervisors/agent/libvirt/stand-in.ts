@@ -101,7 +101,11 @@ export class LibvirtHost {
   /** Sends what the hook sends. @returns what it prints */
   async hook(operation: string, input: string, isForced = false): Promise<string> {
     const hasManagedSave = [...this.domains.values()].some(({ xml, state }) => xml === input && state === 'managed');
-    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, { isForced, hasManagedSave, isOutdated: this.hasOutdatedHook });
+    return (this.#routes[`POST /libvirt/${operation}`] ?? assert.fail(operation))(input, {
+      isForced,
+      hasManagedSave,
+      isOutdated: this.hasOutdatedHook,
+    });
   }
 
   async status() {

@@ -111,7 +111,8 @@ export class Site {
   async hook(number: number, ...operations: string[]): Promise<void> {
     const nic = `<interface type='bridge'><mac address='${macOf(number)}'/><source bridge='br0'/><target dev='lan-vm${number}'/></interface>`;
     this.host.write('domain.xml', domainXml(uuidOf(number), `vm${number}`, nic));
-    const curl = 'curl -sS --fail-with-body -H X-Hook-Version:2 --unix-socket /run/ippool-agent/agent.sock --data-binary @domain.xml';
+    const curl =
+      'curl -sS --fail-with-body -H X-Hook-Version:2 --unix-socket /run/ippool-agent/agent.sock --data-binary @domain.xml';
     await this.host.run(operations.map((each) => `${curl} http://agent/libvirt/${each}`).join('\n'));
   }
 
