@@ -16,15 +16,6 @@ export function remedyText({ remedy, command }: WithRemedy): string | undefined 
 }
 
 /**
- * Decodes a problem that an agent or the updater of a DNS server has reported. The released formats of those reports have one text, whose
- * first sentence is the cause. Everything else passes its remedy as a field.
- */
-export function reportedProblem(text: string): { readonly cause: string } & WithRemedy {
-  const end = text.indexOf('. ');
-  return end === -1 ? { cause: text } : { cause: text.slice(0, end), remedy: text.slice(end + 2) };
-}
-
-/**
  * Advises on a script that sends a host name which only resembles that of an agent. Moving its VMs would not help: the script could then
  * neither resume nor release them.
  */

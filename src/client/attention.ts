@@ -5,8 +5,8 @@ import {
   VM_PROBLEM_SEVERITIES,
   type RatedCode,
 } from '../api/values/vm-problems.ts';
-import { isStarting } from '../api/values/starting-host.ts';
-import { isAboutFurtherLosses, vmNamedIn } from '../api/values/lost-address-words.ts';
+import { hostProblemsOf, isStarting } from '../api/values/host-problems.ts';
+import type { HostProblem } from '../api/values/problem-details.ts';
 import { survivalOf } from '../api/wording/survival.ts';
 import { hostMeantBy } from '../base/net/host-name.ts';
 import { misspelledHostRemedy, scriptHostRemedy, type WithRemedy } from '../base/remedy.ts';
@@ -137,13 +137,16 @@ export function causesOf(site: SiteState, ignored: readonly string[] = []): Atte
 
   const subjectsOf = (...kinds: AttentionKind[]) =>
     all.flatMap(({ kind, subjects = [] }) => (kinds.includes(kind) ? subjects : []));
-  const isListed = (id: string | undefined) =>
-    id !== undefined &&
-    summary.vm_problems.some(({ vm_ids, problem }) => vm_ids.includes(id) || vmNamedIn(problem) === id);
+  // A VM that is linked to a guest is listed under another ID than the agent's, but with the beginning of the agent's text.
+  const isListed = ({ vm_id, text }: HostProblem) =>
+    vm_id !== undefined &&
+    summary.vm_problems.some(({ vm_ids, problem }) => vm_ids.includes(vm_id) || text.startsWith(problem));
   const withOnlyGuestProblems = hosts.filter(
-    ({ problems, guest_problems = [] }) =>
-      problems.length > 0 &&
-      problems.every((problem) => guest_problems.includes(problem) || isListed(vmNamedIn(problem))),
+    (host) =>
+      host.problems.length > 0 &&
+      hostProblemsOf(host).every(
+        (problem) => host.guest_problems?.includes(problem.text) === true || isListed(problem),
+      ),
   );
   const explained: Partial<Record<AttentionKind, string[]>> = {
     member_unhealthy: subjectsOf('hosts_offline', 'vms_on_dead_host'),
@@ -294,8 +297,8 @@ function hostAttention(hosts: readonly Host[]): Unrated[] {
   const namesOf = (matches: (host: Host) => boolean) => living.filter(matches).map(({ name }) => name);
   const offline = namesOf((host) => host.status === 'offline');
   const isOutOfStep = (host: Host) => host.status === 'online' && !host.in_step;
-  const outOfStep = namesOf((host) => isOutOfStep(host) && !isStarting(host.problems));
-  const booting = namesOf((host) => isOutOfStep(host) && isStarting(host.problems));
+  const outOfStep = namesOf((host) => isOutOfStep(host) && !isStarting(hostProblemsOf(host)));
+  const booting = namesOf((host) => isOutOfStep(host) && isStarting(hostProblemsOf(host)));
   return [
     ...hostGroupOf('hosts_offline', offline),
     ...hostGroupOf('hosts_not_in_step', outOfStep),
@@ -317,11 +320,12 @@ function hostGroupOf(kind: keyof typeof HOST_GROUPS, subjects: readonly string[]
 }
 
 /** A report lists the losses that matter first, so those that do not fit only add to a problem that is listed. */
-function furtherLossAttention({ name, guest_problems = [] }: Host): Unrated[] {
-  const command = `ippool host show ${shellWord(name)}`;
-  return guest_problems
-    .filter(isAboutFurtherLosses)
-    .map((problem) => ({ kind: 'guest_problem', severity: 'note', problem, command }));
+function furtherLossAttention(host: Host): Unrated[] {
+  if (host.status === 'dead') return [];
+  const command = `ippool host show ${shellWord(host.name)}`;
+  return hostProblemsOf(host)
+    .filter(({ kind }) => kind === 'further_losses')
+    .map(({ text }) => ({ kind: 'guest_problem', severity: 'note', problem: text, command }));
 }
 
 function clusterAttention({ cluster_mode, cluster, lost_quorum }: Summary): Unrated[] {

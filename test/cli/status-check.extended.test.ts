@@ -4,12 +4,10 @@ import { mkdirSync, mkdtempSync, rmSync, statfsSync, truncateSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { whileStarting } from '../../src/api/values/starting-host.ts';
 import { DAY_MS, HOUR_MS } from '../../src/base/time-units.ts';
 import { secretDigestOf } from '../../src/base/process/secret.ts';
 import type { TokenAdded } from '../../src/core/access/events.ts';
 import { readHostAlarms } from '../../src/cli/status/own-host.ts';
-import { lossText, STILL_IN_USE } from '../../src/api/values/lost-address-words.ts';
 import { startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 
@@ -149,14 +147,17 @@ describe('ippool status --check', () => {
   it("a host's token learns the problems of its own host, and of no other", async (t) => {
     const { app, hv1, hv2, restore, alarmsOfHv1 } = await start(t);
     await hv2.report({ problems: ['dnsmasq is not running'] });
-    await hv1.report({ problems: [whileStarting('dnsmasq is not running')] });
+    await hv1.report({
+      problems: ['dnsmasq is not running'],
+      problem_details: [{ kind: 'dnsmasq', is_starting: true }],
+    });
     assert.deepEqual(await alarmsOfHv1(), []);
     assert.equal(await readHostAlarms(hv1.client, 'hv2'), undefined);
     await hv1.report({ problems: ['dnsmasq is not running'] });
     assert.deepEqual(await alarmsOfHv1(), ['hosts_not_in_step']);
-    const loss = `${lossText({ id: 'vm1' }, '10.9.0.5')}, which may belong to another VM now`;
+    const loss = 'VM vm1 has lost the address 10.9.0.5, which may belong to another VM now';
     await hv1.declare(1);
-    await hv1.report({ problems: [`${loss}${STILL_IN_USE}. Stop and start the VM`] });
+    await hv1.report({ problems: [`${loss}, but its guest may still use it. Stop and start the VM`] });
     assert.deepEqual(await alarmsOfHv1(), ['guest_problem']);
     await hv1.report({ problems: [`${loss}, and has 10.9.0.2 instead. Update everything`] });
     assert.deepEqual(await alarmsOfHv1(), []);

@@ -7,10 +7,12 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { hostProblemsOf } from '../../src/api/values/host-problems.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
 import { ippool } from '../cli/in-process.ts';
 import { runHook } from '../config-files/hook-run.ts';
+import { Hypervisor } from '../features/hypervisors/agent/site.ts';
 import { runCli } from '../support/cli.ts';
 import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
@@ -99,6 +101,27 @@ describe('the previous release and the current code', { skip: missingProgram(pre
     await withServer(previousRelease(), ['--memory'], async ({ url }) => {
       await new Client({ server: url }).hosts.report('hv1', { bindings: [] });
       assert.match((await runCli(['host', 'list', '--server', url])).stdout, /^hv1 +online +in step/m);
+    });
+  });
+
+  it("the previous release's server gets a current agent's static addresses, and understands its problems", async (t) => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const client = new Client({ server: url });
+      await client.networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true, strategy: 'lowest' });
+      const host = await new Hypervisor(t, 'pve1', url).start(); // it has no dnsmasq, which is a problem
+      const guest = { vm_id: 'web', vmid: '100', kind: 'qemu', name: 'web', host: 'pve1' } as const;
+      const addresses = [{ vrf: 'default', ip: '10.9.0.2' }];
+      host.agent.reporter.setInventory([{ ...guest, addresses, problem: 'It fails', problem_kind: 'unserved' }]);
+      host.agent.reporter.setDefined(['db']);
+      await host.agent.reporter.report();
+      await host.agent.book.segments[0].keeper.sync();
+      await host.agent.reporter.report();
+
+      assert.equal((await client.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
+      const seen = await client.hosts.get('pve1');
+      assert.match(seen.guest_problems.join(), /It fails/);
+      assert.equal(hostProblemsOf(seen)[0].kind, 'dnsmasq');
+      await host.stop();
     });
   });
 

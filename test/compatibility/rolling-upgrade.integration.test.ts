@@ -1,10 +1,12 @@
-// Upgrades a cluster of the previous release one node at a time, while hosts with the hooks of both releases start VMs.
+// Upgrades a cluster of the previous release one node at a time, while hosts with the hooks and agents of both releases start VMs.
 import assert from 'node:assert/strict';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { Client } from '../../src/client/client.ts';
 import { freePort, HOOK, ipIn, runHook } from '../config-files/hook-run.ts';
+import { Hypervisor } from '../features/hypervisors/agent/site.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
 import { startEtcd } from '../support/programs/etcd.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
@@ -14,6 +16,7 @@ import { missingProgram } from '../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
 import { IS_FULL_SIZE } from '../support/size.ts';
 import { until } from '../support/until.ts';
+import { evaluateIn } from './surface/checkout.ts';
 
 /** A node of the cluster, whose URL stays the same across restarts. */
 class ClusterNode {
@@ -82,6 +85,26 @@ class Host {
   }
 }
 
+/** A hypervisor with an agent. It has no dnsmasq, so each of its reports has a problem. */
+class AgentHost {
+  readonly addresses: (string | undefined)[] = [];
+  readonly #hypervisor: Hypervisor;
+  readonly #firstVm: number;
+
+  constructor(hypervisor: Hypervisor, firstVm: number) {
+    this.#hypervisor = hypervisor;
+    this.#firstVm = firstVm;
+  }
+
+  /** Starts a new VM, restarts the first one, and reports. */
+  async startVms(): Promise<void> {
+    this.addresses.push(await this.#hypervisor.boot(this.#firstVm + this.addresses.length));
+    assert.match(this.addresses.at(-1) ?? '', /^10\.9\.0\./);
+    assert.equal(await this.#hypervisor.boot(this.#firstVm), this.addresses[0]);
+    await this.#hypervisor.agent.reporter.report();
+  }
+}
+
 async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[]): Promise<void> {
   const [a, b] = nodes;
   const early = new Host(t, 'early', a);
@@ -89,11 +112,18 @@ async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[
   const never = new Host(t, 'never', b);
   // This host starts nothing after the upgrade has begun, so a wait for it would not end.
   const silent = new Host(t, 'silent', a);
+  const agents: AgentHost[] = [];
   const startEverywhere = async () => {
-    for (const host of [early, late, never]) await host.startVms();
+    for (const host of [early, late, never, ...agents]) await host.startVms();
   };
 
   for (const node of nodes) await node.restart(previousRelease('dist/main.js'));
+  const client = new Client({ server: a.url });
+  await client.networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true });
+  const exports = "{ Agent, ...(await import('./connect.ts')) }";
+  const release = await evaluateIn(previousRelease(), 'features/hypervisors/agent/agent.ts', exports);
+  const hypervisors = [new Hypervisor(t, 'old', a.url, { release }), new Hypervisor(t, 'new', a.url)];
+  for (const [index, each] of hypervisors.entries()) agents.push(new AgentHost(await each.start(), 100 * index + 1));
   await silent.startVms();
   await startEverywhere();
 
@@ -126,7 +156,8 @@ async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[
     await startEverywhere();
   }
 
-  const addresses = [early, late, never, silent].flatMap((host) => [...host.addresses.values()]);
+  for (const name of ['old', 'new']) assert.equal((await client.hosts.get(name)).problem_details?.[0].kind, 'dnsmasq');
+  const addresses = [early, late, never, silent, ...agents].flatMap((host) => [...host.addresses.values()]);
   assert.equal(new Set(addresses).size, addresses.length);
 }
 

@@ -1,6 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { VmProblems } from './why.ts';
+import { MAX_PROBLEM_NETWORKS, PROBLEM_KINDS } from '../values/problem-details.ts';
 import { Hostname } from '../schema.ts';
 import { ExplainedFindings, FilterReport, VmFilter } from './filter.ts';
 import { WrongLeases } from './guests.ts';
@@ -87,12 +88,36 @@ export const HostSettings = Type.Object({
 /** How a host serves a network. The hosts of one network should agree, because VMs move between them. */
 export type HostSettings = Static<typeof HostSettings>;
 
+const ProblemDetailsList = Type.Array(
+  Type.Object(
+    {
+      kind: Type.String({
+        maxLength: 64,
+        description: `one of ${Object.keys(PROBLEM_KINDS).join(', ')}; later releases may add kinds`,
+      }),
+      vm_id: Type.Optional(MissingVm.properties.vm_id),
+      hostname: Type.Optional(Type.String({ maxLength: 255, description: "the VM's host name" })),
+      ip: Type.Optional(RequestedPlace.properties.ip),
+      networks: Type.Optional(
+        Type.Array(Type.String({ maxLength: 64 }), {
+          maxItems: MAX_PROBLEM_NETWORKS,
+          description: `a list of at most ${MAX_PROBLEM_NETWORKS} CIDRs; without it and vm_id, the problem may concern all networks`,
+        }),
+      ),
+      is_starting: Type.Optional(Type.Boolean({ description: 'true or false; true if the host may still be booting' })),
+    },
+    { description: 'a JSON object such as {"kind":"vm","vm_id":"web1"}' },
+  ),
+  { description: 'a list with the kind and the subject of each entry of problems, in the same order' },
+);
+
 export const Host = Type.Object({
   name: Type.String(),
   status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
   last_seen: Type.String({ format: 'date-time', description: 'in a cluster, up to 5 minutes before the last report' }),
   in_step: Type.Boolean({ description: 'whether the agent is online, and its DHCP and DNS match the pool' }),
   problems: Type.Array(Type.String(), { description: 'each with its remedy' }),
+  problem_details: Type.Optional(ProblemDetailsList),
   networks: Type.Array(
     Type.Object({
       id: Type.String(),
@@ -179,6 +204,7 @@ export const HostReport = Type.Object(
         description: 'a list of at most 20 texts, each of at most 1000 characters',
       }),
     ),
+    problem_details: Type.Optional(ProblemDetailsList),
     addresses: Type.Optional(
       Type.Array(Type.String({ maxLength: 64 }), {
         maxItems: MAX_ADDRESSES,

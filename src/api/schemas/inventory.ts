@@ -38,6 +38,11 @@ export const ConfiguredGuest = Type.Object(
     problem: Type.Optional(
       Type.String({ maxLength: INVENTORY_LIMITS.problem, description: 'why it is not served, with the remedy' }),
     ),
+    problem_kind: Type.Optional(
+      Type.Enum(['unserved', 'stopped_copy'], {
+        description: "unserved, or stopped_copy if the guest has another's UUID or MAC, but does not run",
+      }),
+    ),
   },
   { description: 'a JSON object with vm_id, vmid, kind, name, and host' },
 );

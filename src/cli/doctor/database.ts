@@ -1,4 +1,4 @@
-import { reportedProblem } from '../../base/remedy.ts';
+import { reportedProblem } from '../../api/values/released-sentences.ts';
 import type { Config } from '../../config/config.ts';
 import { PoolError } from '../../base/errors.ts';
 import { SPACE_ADVICE } from '../../features/cluster/etcd-member/space-watch.ts';

@@ -1,7 +1,7 @@
 // Checks what can keep guests from using a running dnsmasq: their ports, checksums, AppArmor, and SELinux.
 import type { AgentStatus } from '../../features/hypervisors/agent/status.ts';
 import { plural } from '../../base/plural.ts';
-import { reportedProblem } from '../../base/remedy.ts';
+import { reportedProblem } from '../../api/values/released-sentences.ts';
 import { checksumUnit, hasChecksumRule, needsChecksums } from '../setup/checksums.ts';
 import { appArmorMode, appArmorSteps, seLinuxChanges } from '../setup/confinement.ts';
 import type { Programs } from '../setup/programs.ts';

@@ -10,7 +10,7 @@ import { clientOf, clientOfNode } from '../../features/hypervisors/agent/connect
 import { restartDnsmasqCommand } from '../../features/hypervisors/agent/commands.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
 import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
-import { reportedProblem } from '../../base/remedy.ts';
+import { reportedProblem } from '../../api/values/released-sentences.ts';
 import { ApiError, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';

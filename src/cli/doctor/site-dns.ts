@@ -1,7 +1,7 @@
 import type { Client, DnsZone } from '../../client/client.ts';
 import { ApiError } from '../../client/errors.ts';
 import { plural } from '../../base/plural.ts';
-import { reportedProblem } from '../../base/remedy.ts';
+import { reportedProblem } from '../../api/values/released-sentences.ts';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 
 const ABOUT = 'DNS';

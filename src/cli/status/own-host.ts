@@ -1,11 +1,10 @@
 // What hosts say about themselves, for `status --check`. The token of an agent may read its own host, but not the problems of the site.
-import { isStarting } from '../../api/values/starting-host.ts';
-import { reportedProblem } from '../../base/remedy.ts';
+import { hostProblemsOf, isStarting } from '../../api/values/host-problems.ts';
+import { reportedProblem } from '../../api/values/released-sentences.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { LOSS } from '../../base/wait-words.ts';
 import { vmAttentionOf } from '../../client/attention.ts';
 import { ApiError, type Client, type Host } from '../../client/client.ts';
-import { vmNamedIn } from '../../api/values/lost-address-words.ts';
 import type { AgentSettings } from '../../features/hypervisors/agent/settings.ts';
 import { readAgentStatus } from '../setup/agent-status.ts';
 import type { Alarm } from './alarm.ts';
@@ -51,7 +50,7 @@ export async function offlineCauses({ socket }: AgentSettings): Promise<Alarm[]>
 
 /** The rows name each problem, because `ippool host show` needs a login. */
 function agentAlarmsOf(host: Host): Alarm[] {
-  const { name, status, last_seen, restored_at, problems, guest_problems = [] } = host;
+  const { name, status, last_seen, restored_at, guest_problems = [] } = host;
   const error = (kind: string, problem: string, remedy?: string): Alarm => ({
     kind,
     severity: 'error',
@@ -62,12 +61,12 @@ function agentAlarmsOf(host: Host): Alarm[] {
     return [error('hosts_offline', `The service has not heard from the agent of ${name} since ${last_seen}`)];
   }
   // The service rates what an agent says about a single VM.
-  const unrated = problems.filter((text) => vmNamedIn(text) === undefined);
+  const unrated = hostProblemsOf(host).filter(({ vm_id }) => vm_id === undefined);
   return [
     ...(restored_at === null
       ? []
       : [error('hosts_awaited', `${LOSS}. New VMs wait until the agent on ${name} has registered its VMs`)]),
-    ...(isStarting(unrated) ? [] : unrated).map((text) => {
+    ...(isStarting(unrated) ? [] : unrated).map(({ text }) => {
       const { cause, remedy } = reportedProblem(text);
       return error(guest_problems.includes(text) ? 'guest_problem' : 'hosts_not_in_step', cause, remedy);
     }),

@@ -24,6 +24,8 @@ describe('formatOfEvent', () => {
     [9, { type: 'networks_reshaped', parts: [{}, ROUTED] }],
     [9, { type: 'plan_set', blocks: [{ added: ROUTED }] }],
     [9, { type: 'network_removed', kept: { events: [ROUTED] } }],
+    [12, { type: 'host_reported', problem_details: [{ kind: 'vm' }] }],
+    [12, { type: 'host_reported', inventory: [{ problem_kind: 'unserved' }] }],
     [12, { type: 'retention_set', days: 30 }],
     [10, { type: 'reservation_added', kind: 'user' }],
   ] as const) {

@@ -3,15 +3,9 @@
  * no longer knows those addresses, so only the agent can tell the operator. No decision depends on this list.
  */
 import { Mutex } from 'async-mutex';
-import {
-  furtherLossesText,
-  isAboutLoss,
-  lossText,
-  STILL_IN_USE,
-  vmNamedIn,
-} from '../../../api/values/lost-address-words.ts';
+import { isAboutLoss } from '../../../api/values/host-problems.ts';
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import type { DhcpEntry } from '../../../api/schemas/hosts.ts';
-import { parseAddress } from '../../../base/net/address.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import { competes } from './entries.ts';
@@ -49,18 +43,18 @@ export class LostAddresses {
    * @param room the maximum number of problems
    * @param others the other problems of VMs
    */
-  problems(room: number, others: readonly string[] = []): string[] {
+  problems(room: number, others: readonly HostProblem[] = []): HostProblem[] {
     const { host, now } = this.#options;
     const inUse = this.#all.filter(({ isInUse }) => isInUse);
     const recent = this.#all.filter(({ isInUse, at }) => !isInUse && now() - at < REPORTED_MS);
-    const isRepeated = (problem: string) =>
-      inUse.some(({ id, ip }) => vmNamedIn(problem) === id && addressNamedIn(problem) === ip);
+    const isRepeated = (problem: HostProblem) => inUse.some(({ id, ip }) => problem.vm_id === id && problem.ip === ip);
     const rest = others.filter((problem) => !isRepeated(problem));
     const all = [...inUse.map(describe), ...rest, ...recent.map(describe)];
     if (all.length <= room || all.length === rest.length) return all;
     const shown = all.slice(0, Math.max(0, room - 1));
     const omitted = all.slice(shown.length).filter(isAboutLoss);
-    return omitted.length === 0 ? all : [...shown, furtherLossesText(omitted.length, host)];
+    const text = `Further VMs have lost addresses: ${omitted.length}. See journalctl -u ippool-agent on ${host}`;
+    return omitted.length === 0 ? all : [...shown, { kind: 'further_losses', text }];
   }
 
   /** Notes that a VM has given up an entry. @param record the VM's record without that entry */
@@ -111,17 +105,11 @@ export class LostAddresses {
     const { folder, log, now } = this.#options;
     const isKept = (each: LostAddress) => now() - each.at < (isOpen(each) ? KEPT_MS : REPORTED_MS);
     this.#all = [...(loss ? [loss] : []), ...this.#all.filter((each) => each !== former && isKept(each))];
-    if (loss) log.warn(describe(loss));
+    if (loss) log.warn(textOf(loss));
     this.#writing
       .runExclusive(() => folder.writeLost(this.#all))
       .catch((error: unknown) => log.warn((error as Error).message));
   }
-}
-
-/** Returns the address that a problem is about: the first one after "VM ID". The ID and the remedy may contain other addresses. */
-function addressNamedIn(problem: string): string | undefined {
-  const words = problem.split(/[ ,]/).slice(2);
-  return words.find((word) => parseAddress(word) !== undefined);
 }
 
 function isOpen({ isInUse, replacement }: LostAddress): boolean {
@@ -143,11 +131,17 @@ function outcomeOf(
   };
 }
 
-function describe(loss: LostAddress): string {
-  const { ip, isInUse, replacement } = loss;
-  const start = `${lossText(loss, ip)}, which may belong to another VM now`;
+function describe(loss: LostAddress): HostProblem {
+  const { id, hostname, ip, isInUse } = loss;
+  const kind = isInUse ? 'lost_address' : 'changed_address';
+  return { kind, vm_id: id, ...(hostname !== undefined && { hostname }), ip, text: textOf(loss) };
+}
+
+function textOf({ id, hostname, ip, isInUse, replacement }: LostAddress): string {
+  const vm = hostname === undefined ? id : `${id} (${hostname})`;
+  const start = `VM ${vm} has lost the address ${ip}, which may belong to another VM now`;
   if (isInUse) {
-    return `${start}${STILL_IN_USE}. Stop and start the VM, so that it gets ${replacement ?? 'a new address'}`;
+    return `${start}, but its guest may still use it. Stop and start the VM, so that it gets ${replacement ?? 'a new address'}`;
   }
   if (replacement === undefined) return `${start}. It gets a new address at its next start`;
   return `${start}, and has ${replacement} instead. Update everything that refers to the old address`;

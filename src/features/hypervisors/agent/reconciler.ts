@@ -1,3 +1,4 @@
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import { Semaphore } from 'async-mutex';
 import type { DhcpEntry, DisputedAddress, HostVm, HostVmChange } from '../../../api/schemas/hosts.ts';
 import { describeDisputedHold } from '../../../api/wording/hold-words.ts';
@@ -42,7 +43,7 @@ const CONCURRENCY = 16;
 /** Why the service and the record of a VM do not agree. */
 interface Disagreement {
   /** Undefined while the agent only waits for the hypervisor, whose failures are reported elsewhere. */
-  readonly problem?: string;
+  readonly problem?: HostProblem;
   /** The addresses that the service has not accepted. It is undefined if the attempt has failed, or waits for the hypervisor. */
   readonly disputed?: readonly Remembered[];
 }
@@ -77,7 +78,7 @@ export class ServiceReconciler {
     this.#options = options;
   }
 
-  get problems(): string[] {
+  get problems(): HostProblem[] {
     return [...this.#unsettled.values()].flatMap(({ problem }) => problem ?? []);
   }
 
@@ -128,11 +129,10 @@ export class ServiceReconciler {
         isKnown && hint.awaited !== 'this_host' && !this.hasWork(record)
           ? undefined
           : await this.#settle(record).catch((error: unknown) => ({
-              problem: `VM ${id}: ${(error as Error).message}`,
+              problem: { kind: 'vm', vm_id: id, text: `VM ${id}: ${(error as Error).message}` },
             }));
-      if (disagreement?.problem !== undefined && disagreement.problem !== this.#unsettled.get(id)?.problem) {
-        this.#options.log.warn(disagreement.problem);
-      }
+      const text = disagreement?.problem?.text;
+      if (text !== undefined && text !== this.#unsettled.get(id)?.problem?.text) this.#options.log.warn(text);
       if (disagreement) this.#unsettled.set(id, disagreement);
       else this.#unsettled.delete(id);
     };
@@ -194,7 +194,8 @@ export class ServiceReconciler {
       // Ignore `network_not_found` for a network that this host no longer serves. The network may have been deleted.
       if (!refusal || (refusal.code === 'network_not_found' && !book.includes(place))) continue;
       refused.push(place);
-      problem ??= `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
+      const text = `VM ${record.id}: ${place.ip} cannot be held for it: ${causeOf(refusal, place, records.all)}`;
+      problem ??= { kind: 'vm', vm_id: record.id, ip: place.ip, text };
     }
 
     const holds = records.mayGiveUp(record.id) ? needlessHolds(record) : [];
@@ -207,7 +208,7 @@ export class ServiceReconciler {
         await reporter.confirm(holds);
         await records.put(withHoldsConfirmed(record, holds));
       } else {
-        problem ??= `VM ${record.id}: ${claim}`;
+        problem ??= { kind: 'vm', vm_id: record.id, text: `VM ${record.id}: ${claim}` };
       }
     }
 
@@ -310,7 +311,7 @@ export class ServiceReconciler {
    * except in two cases. Either the address is held for this host; or the VM does not run here, and has been registered by another host or
    * replaced by a domain on this host.
    */
-  async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: string | undefined }> {
+  async #recover(told: VmRecord): Promise<{ record: VmRecord; problem: HostProblem | undefined }> {
     const { hosts, host, records, reporter } = this.#options;
     let record = told;
     const refusals = new Map<string, ApiError>();
@@ -425,20 +426,23 @@ function requestedOf({ vrf, ip, mac }: Remembered): VrfAddress & { mac?: string 
   return { vrf, ip, ...(mac !== undefined && { mac }) };
 }
 
-/** Describes why the pool refuses a lost address. `ippool why` matches the beginning of the message about two hosts. */
+/** Describes why the pool refuses a lost address. */
 function problemOfLoss(
   { id, state }: VmRecord,
   lost: Remembered,
   refusal: ApiError | undefined,
   { host, records }: ReconcilerOptions,
-): string {
+): HostProblem {
   if (refusal?.code !== 'stale_request' || state !== 'running') {
-    return `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost, records.all)}`;
+    const text = `VM ${id} has ${lost.ip} on this host, but the pool does not accept that: ${causeOf(refusal, lost, records.all)}`;
+    return { kind: 'vm', vm_id: id, ip: lost.ip, text };
   }
+
   const other = typeof refusal.details.host === 'string' ? refusal.details.host : undefined;
   const from = other === undefined ? '' : ` --from ${shellWord(other)}`;
   const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force${from}`;
-  return `VM ${id} probably runs on both ${host} and ${other ?? 'another host'}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
+  const text = `VM ${id} probably runs on both ${host} and ${other ?? 'another host'}, which has taken it over. Stop one of the two guests. To keep the one on ${host}, also run ${move}`;
+  return { kind: 'second_guest', vm_id: id, text };
 }
 
 function causeOf(refusal: ApiError | undefined, lost: Remembered, all: readonly VmRecord[]): string {

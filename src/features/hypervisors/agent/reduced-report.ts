@@ -2,22 +2,32 @@
 import type { HostReport } from '../../../api/schemas/hosts.ts';
 import type { ApiError } from '../../../client/client.ts';
 
-/** The fields that a service or cluster node of 1.2.0 refuses as unknown. */
-const NEW_FIELDS = ['defined'] as const;
-/** The lists that grow with the number of guests. Together they can exceed the limit of the service or of a proxy. */
-const LONG_LISTS = ['inventory', 'pins', 'kept', 'missing', 'unserved', 'defined', 'disputed', 'filter'] as const;
+/**
+ * The lists that grow with the number of guests. Together they can exceed the limit of the service or of a proxy. Those that protect
+ * addresses come last, so that they are given up last.
+ */
+const LONG_LISTS = ['missing', 'kept', 'filter', 'defined', 'unserved', 'pins', 'inventory', 'disputed'] as const;
 
 /** Returns the report to send after a refusal, or undefined if sending less would not help. */
 export function reducedReport(report: HostReport, { status, details }: ApiError): HostReport | undefined {
-  const sizeOf = (field: keyof HostReport): number => JSON.stringify(report[field] ?? []).length;
-  const lists = LONG_LISTS.filter((field) => sizeOf(field) > '[]'.length);
+  const lists = LONG_LISTS.filter((field) => JSON.stringify(report[field] ?? []) !== '[]');
 
-  if (status === 413) return without(report, lists.toSorted((a, b) => sizeOf(b) - sizeOf(a)).slice(0, 1));
+  if (status === 413) return without(report, lists.slice(0, 1));
   if (status !== 400) return undefined;
 
+  const older = forPreviousRelease(report);
+  if (JSON.stringify(older).length < JSON.stringify(report).length) return older;
+
   // A list has the names that a hypervisor's users have chosen, so one of its entries may be invalid.
-  const invalid = lists.filter((field) => String(details.field).startsWith(`${field}[`));
-  return without(report, invalid.length > 0 ? invalid : NEW_FIELDS);
+  return without(
+    report,
+    lists.filter((field) => String(details.field).startsWith(`${field}[`)),
+  );
+}
+
+/** Omits the fields that a service or cluster node of 1.2.0 refuses as unknown. */
+function forPreviousRelease({ defined, problem_details, inventory, ...report }: HostReport): HostReport {
+  return { ...report, ...(inventory && { inventory: inventory.map(({ problem_kind, ...guest }) => guest) }) };
 }
 
 /** Returns undefined if the report has none of the fields. */

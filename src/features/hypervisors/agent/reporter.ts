@@ -7,6 +7,8 @@ import {
   type RegisteredHost,
 } from '../../../api/schemas/hosts.ts';
 import type { ConfiguredGuest } from '../../../api/schemas/inventory.ts';
+import { hostProblemsOf, problemListsOf } from '../../../api/values/host-problems.ts';
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import { ApiError } from '../../../client/client.ts';
 import type { HostsClient } from '../../../client/hosts.ts';
 import type { AddressBook } from './address-book.ts';
@@ -22,9 +24,8 @@ const MAX_PROBLEM_LENGTH = 1000;
 export const MAX_REPORTED_PROBLEMS = 20;
 
 /** What a report says about the state of the host. */
-export type HostState = Required<
-  Pick<HostReport, 'problems' | 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>
-> & {
+export type HostState = Required<Pick<HostReport, 'addresses' | 'subnets' | 'kept' | 'missing' | 'reports_guests'>> & {
+  readonly problems: readonly HostProblem[];
   readonly unserved: HostReport['unserved'];
   readonly peers: HostReport['peers'];
   readonly filter?: HostReport['filter'];
@@ -47,8 +48,9 @@ interface ReporterOptions {
   readonly onChange: () => void;
 }
 
-function withinLimits(problems: readonly string[]): string[] {
-  return problems.slice(0, MAX_REPORTED_PROBLEMS).map((text) => text.slice(0, MAX_PROBLEM_LENGTH));
+function withinLimits(problems: readonly HostProblem[]): ReturnType<typeof problemListsOf> {
+  const listed = problems.slice(0, MAX_REPORTED_PROBLEMS);
+  return problemListsOf(listed.map((problem) => ({ ...problem, text: problem.text.slice(0, MAX_PROBLEM_LENGTH) })));
 }
 
 /** Returns the settings that a joining host copies from this one. A binding without a hypervisor has none of them. */
@@ -177,7 +179,7 @@ export class Reporter {
       ...(inventory && { inventory }),
       ...(pins.length > 0 && { pins }),
       ...(filter && { filter }),
-      problems: withinLimits(problems),
+      ...withinLimits(problems),
     };
 
     const response = await this.#put(report).catch(async (error: unknown) => {
@@ -207,15 +209,14 @@ export class Reporter {
   }
 
   /** Returns a warning if a guest's static address is unprotected. It is sent if the inventory has been refused. */
-  #problemsWithoutInventory(): string[] {
+  #problemsWithoutInventory(): HostProblem[] {
     const { book } = this.#options;
     const exposed = this.#inventory
       ?.flatMap(({ addresses = [] }) => addresses)
       .find((address) => book.includes(address) && !book.isAllocated(address));
     if (!exposed) return [];
-    return [
-      `The list of guests was refused, so their static addresses, such as ${exposed.ip}, could go to other VMs. If a proxy is in front of the service, let it pass requests of 1 MiB`,
-    ];
+    const text = `The list of guests was refused, so their static addresses, such as ${exposed.ip}, could go to other VMs. If a proxy is in front of the service, let it pass requests of 1 MiB`;
+    return [{ kind: 'inventory', networks: [], text }];
   }
 
   /** Returns the fields of a report that say how far this host has recovered from the restore of a backup. */
@@ -236,8 +237,8 @@ export class Reporter {
       const next = error instanceof ApiError ? reducedReport(report, error) : undefined;
       if (!next) throw error;
       if (!report.inventory || next.inventory) return this.#put(next);
-      const problems = withinLimits([...this.#problemsWithoutInventory(), ...(next.problems ?? [])]);
-      return this.#put({ ...next, problems });
+      const others = hostProblemsOf({ problems: [], ...next });
+      return this.#put({ ...next, ...withinLimits([...this.#problemsWithoutInventory(), ...others]) });
     }
   }
 

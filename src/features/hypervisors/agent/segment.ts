@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { DhcpEntry, RegisteredHost, ServedNetwork } from '../../../api/schemas/hosts.ts';
-import { whileStarting } from '../../../api/values/starting-host.ts';
+import { type HostProblem, MAX_PROBLEM_NETWORKS } from '../../../api/values/problem-details.ts';
 import { isIn } from '../dnsmasq/datagrams.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { DnsmasqEntry, DnsmasqSubnet } from '../dnsmasq/entry.ts';
@@ -121,8 +121,17 @@ export class Segment {
   }
 
   /** The problems of dnsmasq for a report to the service. */
-  get reportedProblems(): string[] {
-    return this.keeper.isInGrace ? this.dnsmasqProblems.map(whileStarting) : this.dnsmasqProblems;
+  get reportedProblems(): HostProblem[] {
+    return this.faults.map(({ subjects, text }) => {
+      const networks = subjects.filter((subject) => subject.includes('/'));
+      // Until the agent knows its networks, a fault concerns all of them.
+      const isListed = subjects.length > 0 && networks.length <= MAX_PROBLEM_NETWORKS;
+      const problem = { kind: 'dnsmasq', ...(isListed && { networks }), text };
+      if (!this.keeper.isInGrace) return problem;
+
+      const booting = 'The agent has just started, so the host may still be booting';
+      return { ...problem, is_starting: true, text: `${text.replace(/\.$/, '')}. ${booting}` };
+    });
   }
 
   get problems(): string[] {

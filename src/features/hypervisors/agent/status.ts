@@ -1,3 +1,4 @@
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import { MAX_ADDRESSES } from '../../../api/schemas/hosts.ts';
 import type { Client } from '../../../client/client.ts';
 import { readOwnAddresses } from '../../../base/linux/own-addresses.ts';
@@ -21,7 +22,7 @@ import type { UnservedNics } from './unserved-nics.ts';
 
 export interface AgentStatus {
   readonly host: string;
-  /** The version of ippool. Agents of the first releases report none. */
+  /** The version of ippool. */
   readonly version?: string;
   /** The URL of the service, or of the node in use if the settings have a list of nodes. */
   readonly server: string;
@@ -29,7 +30,7 @@ export interface AgentStatus {
   /** The problems of the state folder, the connection, and the VMs, each with its remedy. */
   readonly problems: readonly string[];
   readonly vms: number;
-  /** The check of the guests' ports. Older agents do not report it. */
+  /** The check of the guests' ports. */
   readonly ports?: PortReport;
   readonly bindings: readonly {
     readonly dnsmasq: string;
@@ -85,7 +86,7 @@ export class StatusCollector {
       is_connected: isConnected,
       problems: [
         ...records.problems,
-        ...(problem === undefined ? [...reconciler.problems, ...forced.problems] : [problem]),
+        ...(problem === undefined ? [...reconciler.problems, ...forced.problems].map(({ text }) => text) : [problem]),
       ],
       vms: records.all.length,
       ports: this.#options.guests.checkPorts(),
@@ -110,10 +111,10 @@ export class StatusCollector {
   forService(): HostState {
     const { settings, records, book, reconciler, forced, guests, unservedNics, vms } = this.#options;
     const peers = this.#options.peers();
-    const problems = [
+    const problems: HostProblem[] = [
       ...book.segments.flatMap(({ reportedProblems }) => reportedProblems),
-      ...records.problems,
-      ...guests.portProblems,
+      ...records.problems.map((text) => ({ kind: 'other', text })),
+      ...guests.portProblems.map((text) => ({ kind: 'port', networks: [], text })),
     ];
     const ofVms = [...reconciler.problems, ...forced.problems];
     return {

@@ -66,6 +66,16 @@ export interface HostConnection {
   readonly to: string;
 }
 
+/** What a problem is about; see api/values/problem-details.ts. */
+interface StoredProblemDetails {
+  readonly kind: string;
+  readonly vm_id?: string;
+  readonly hostname?: string;
+  readonly ip?: string;
+  readonly networks?: string[];
+  readonly is_starting?: boolean;
+}
+
 /** The state of a host's agent. Written when it changes, and every few minutes as a sign of life. */
 export interface HostReported extends InstallationOrigin {
   readonly type: 'host_reported';
@@ -82,6 +92,8 @@ export interface HostReported extends InstallationOrigin {
   readonly addresses?: readonly string[];
   /** Why DHCP and DNS are not in step with the pool. */
   readonly problems: readonly string[];
+  /** One entry for each of `problems`. Absent if there are none, and in the formats of 1.2.0 and earlier. */
+  readonly problem_details?: readonly StoredProblemDetails[];
   /** When data was lost, as by a restore, in milliseconds since 1970. It is present until the agent has registered its VMs again. */
   readonly restored_at?: number;
   /** The addresses that the backup contradicts. Set only with `restored_at`, once the agent has registered the rest. Never empty. */

@@ -25,6 +25,8 @@ export interface InventoryGuest {
   /** Why it needs no address: it is a template, has no NIC on a served bridge or VLAN, or is a container that asks for none. */
   readonly skipped?: 'template' | 'other_link' | 'no_request';
   readonly problem?: string;
+  /** Absent in the reports of 1.2.0 and earlier. */
+  readonly problem_kind?: 'unserved' | 'stopped_copy';
 }
 
 export interface StaticUse extends StaticAddress, Address {

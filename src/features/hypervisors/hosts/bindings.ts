@@ -1,3 +1,4 @@
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { contains, overlaps, parseCidr } from '../../../base/net/cidr.ts';
@@ -28,7 +29,7 @@ export interface ResolvedBinding {
   /** The IDs of the networks that the request names by CIDR. */
   readonly namedByCidr: readonly string[];
   /** The reasons why requested networks are missing. */
-  readonly problems: readonly string[];
+  readonly problems: readonly HostProblem[];
 }
 
 /**
@@ -42,17 +43,24 @@ export function resolveBinding(
   { vrf = DEFAULT_VRF, networks: texts }: BindingRequest,
   served: readonly Network[],
 ): ResolvedBinding {
-  const problems: string[] = [];
+  const problems: HostProblem[] = [];
+  const note = (text: string, ...networks: string[]): void => {
+    problems.push({ kind: 'binding', networks, text });
+  };
   const namedByCidr: string[] = [];
   const wanted = new Set(texts ? [] : visibility.networks(scope, vrf).filter(isForDhcp));
   if (!texts && wanted.size === 0) {
-    problems.push(`No network of the VRF ${vrf} enforces unique MACs: run ippool network update NETWORK --unique-mac`);
+    note(`No network of the VRF ${vrf} enforces unique MACs: run ippool network update NETWORK --unique-mac`);
   }
   for (const text of texts ?? []) {
     const network = visibility.findNetwork(scope, text, vrf) ?? findResized(visibility, scope, { text, vrf }, served);
     if (network && parseCidr(text)) namedByCidr.push(network.id);
     if (network) wanted.add(network);
-    else problems.push(`Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`);
+    else
+      note(
+        `Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`,
+        ...(parseCidr(text) ? [text] : []),
+      );
   }
 
   // The loop also visits the networks that it adds. An aborted renumbering counts too, because some VMs may already have moved.
@@ -61,13 +69,14 @@ export function resolveBinding(
     const target = renumbering && visibility.find(scope, renumbering.target);
     if (target?.vrf === vrf && (renumbering?.status !== 'aborted' || isForDhcp(target))) wanted.add(target);
     if (renumbering && isRenumberingUnderWay(renumbering) && !target) {
-      problems.push(
+      note(
         `${cidrText} is being renumbered into a network that this host cannot see: give it a token for both`,
+        cidrText,
       );
     }
   }
 
-  for (const network of wanted) if (!isForDhcp(network)) problems.push(notForDhcpError(network).message);
+  for (const network of wanted) if (!isForDhcp(network)) note(notForDhcpError(network).message, network.cidrText);
   const networks = [...wanted].filter(isForDhcp);
 
   const tenants = networks.map((network) => realms.tenantOf(network));

@@ -1,4 +1,5 @@
 // Describes what is wrong with the guests that a Proxmox node has reported.
+import { kindOfGuestSentence } from '../../../api/values/released-sentences.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import { isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -10,6 +11,11 @@ import { describeGuest, standsFor, staticUsesIn } from '../holds/static-addresse
 const MAX_PROBLEMS = 20;
 
 type FindConflict = (network: Network, offset: bigint) => string | undefined;
+
+interface GuestProblem {
+  readonly kind: 'conflict' | 'unserved' | 'stopped_copy';
+  readonly text: string;
+}
 
 export function guestProblemsOf(hosts: HostTable, name: string, networks: readonly Network[]): string[] {
   const problems = new Set<string>();
@@ -31,7 +37,7 @@ export function* troubledGuestsOf(
     // Also include the guests of Proxmox nodes without an agent, because those nodes cannot report their own guests.
     const isOwn = guest.host === name || !hosts.inventories.has(guest.host);
     const problem = isOwn ? guestProblemOf(hosts, guest, networks, findConflict) : undefined;
-    if (problem !== undefined) yield { guest, problem };
+    if (problem) yield { guest, problem: problem.text };
   }
 }
 
@@ -41,16 +47,22 @@ export function guestProblemOf(
   guest: InventoryGuest,
   networks: readonly Network[],
   findConflict = conflictFinder(hosts),
-): string | undefined {
+): GuestProblem | undefined {
   for (const { vrf, ip, dormant } of guest.addresses ?? []) {
     if (dormant) continue;
     for (const network of networks) {
       const offset = network.vrf === vrf ? network.offsetOf(ip) : undefined;
       const conflict = offset === undefined ? undefined : findConflict(network, offset);
-      if (conflict !== undefined) return conflict;
+      if (conflict !== undefined) return { kind: 'conflict', text: conflict };
     }
   }
-  return guest.problem === undefined ? undefined : `Cannot serve ${describeGuest(guest)}. ${guest.problem}`;
+
+  const { problem, problem_kind } = guest;
+  if (problem === undefined) return undefined;
+  return {
+    kind: problem_kind ?? kindOfGuestSentence(problem),
+    text: `Cannot serve ${describeGuest(guest)}. ${problem}`,
+  };
 }
 
 /** As {@link guestConflictAt}, for many guests: it examines each address only once. */

@@ -1,3 +1,5 @@
+import { hostProblemsOf, problemListsOf } from '../../../api/values/host-problems.ts';
+import type { ProblemDetails } from '../../../api/values/problem-details.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -25,6 +27,7 @@ import type { HostOptions } from './options.ts';
 export interface AgentReport {
   readonly bindings: readonly BindingRequest[];
   readonly problems: readonly string[];
+  readonly problem_details?: readonly ProblemDetails[] | undefined;
   /** The host's own addresses, in the format of `formatAddress`. If undefined, the stored addresses stay unchanged. */
   readonly addresses?: readonly string[] | undefined;
   /** For each subnet, what its dnsmasq still needs to serve all of it. */
@@ -96,7 +99,7 @@ export function decideReport(
   bindings: readonly ResolvedBinding[],
   origin: Origin,
 ): (HostReported | FilterTriggered)[] {
-  const { problems, addresses: sent, subnets: coverage, kept, missing, reportsGuests } = report;
+  const { addresses: sent, subnets: coverage, kept, missing, reportsGuests } = report;
   const { hosts, pool } = options;
   const known = hosts.all.get(name);
   const before = known?.death ? undefined : known?.report;
@@ -131,13 +134,15 @@ export function decideReport(
 
   const isElsewhere = (vmId: string) =>
     pool.ofGuest(vmId).some(({ allocation }) => placedOn(allocation.attributes).some((host) => host !== name));
-  const defined = supports(options.store, 'roster')
-    ? (report.defined ?? before?.defined ?? []).filter(isElsewhere)
-    : [];
+  // While a cluster has a node of 1.2.0, it stores only the fields that this release knows.
+  const hasNewFields = supports(options.store, 'roster');
+  const defined = hasNewFields ? (report.defined ?? before?.defined ?? []).filter(isElsewhere) : [];
+  const guests = hasNewFields ? report.inventory : report.inventory?.map(({ problem_kind, ...guest }) => guest);
+  const byText = new Map([...unresolved, ...hostProblemsOf(report)].map((problem) => [problem.text, problem]));
+  const { problems, problem_details } = problemListsOf([...byText.values()]);
 
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const inventory =
-    JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
+  const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
   const filter = report.filter?.filter((finding) => isCredible(finding, pool, name, networks));
   const connection = report.connection ?? known?.report.connection;
 
@@ -149,7 +154,8 @@ export function decideReport(
     ...(former_networks.length > 0 && { former_networks }),
     ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
-    problems: [...new Set([...unresolved, ...problems])],
+    problems,
+    ...(problem_details && hasNewFields && { problem_details }),
     ...recovery,
     ...(version !== undefined && { version }),
     ...(machine && { machine }),
@@ -228,6 +234,7 @@ function contentOf(report: HostReported): string {
     machine,
     kept,
     missing,
+    report.problem_details,
     report.former_networks,
     report.disputed,
     report.unserved,

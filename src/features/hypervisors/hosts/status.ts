@@ -1,4 +1,5 @@
-import { isAboutLoss } from '../../../api/values/lost-address-words.ts';
+import { hostProblemsOf, isAboutLoss } from '../../../api/values/host-problems.ts';
+import type { HostProblem } from '../../../api/values/problem-details.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { StoredHostSettings, StoredKeptHold, StoredMissingVm } from '../host-state/events.ts';
 import type { Host } from '../host-state/table.ts';
@@ -33,7 +34,7 @@ export interface HostStatus extends HostPresence {
   readonly networks: readonly Network[];
   /** By the ID of a network. */
   readonly settings: ReadonlyMap<string, StoredHostSettings>;
-  readonly problems: readonly string[];
+  readonly problems: readonly HostProblem[];
   /** The problems that concern single guests. A host's token sees only lost addresses, because the others name other VMs. */
   readonly guestProblems: readonly string[];
   /** Whether its DHCP and DNS are known to match the allocations. */
@@ -85,16 +86,17 @@ export function hostStatusOf(
   const active = death || !report.addresses ? [] : networks.filter((network) => !hosts.awaitsAnyIn([network]));
   const guestProblems = scope.host === undefined ? guestProblemsOf(hosts, name, networks) : [];
   const guarded = guardedNetworksOf(visibility, scope, host);
-  const problems = [
+  const found = [
     ...(refusedMachineOf(host, now) ? [conflictProblem(name)] : []),
     ...(hosts.mustRegister(name) && !hosts.isAwaited(name) ? [resumedProblem(name)] : []),
     ...active.flatMap((network) => hostAddressProblems(network, report, scope.host === undefined)),
     ...(death ? [] : networks.flatMap((network) => growthProblems(network, report))),
     ...(death ? [] : peerProblems(hosts, report)),
     ...disputedHoldProblems(hosts, name, guarded),
-    ...report.problems,
-    ...guestProblems,
   ];
+  const reported = hostProblemsOf(report);
+  const asOther = (text: string): HostProblem => ({ kind: 'other', text });
+  const problems = [...found.map(asOther), ...reported, ...guestProblems.map(asOther)];
 
   const reasons = new Map(kept.map((each) => [each.id, each]));
   const holdsIn = (network: Network) =>
@@ -112,7 +114,7 @@ export function hostStatusOf(
     networks,
     settings: new Map(report.settings?.map(({ network, ...settings }) => [network, settings])),
     problems,
-    guestProblems: [...guestProblems, ...(death ? [] : report.problems.filter(isAboutLoss))],
+    guestProblems: [...guestProblems, ...(death ? [] : reported.filter(isAboutLoss).map(({ text }) => text))],
     isInStep: isOnline && problems.every(isAboutLoss) && restored_at === undefined,
     restoredAt: hosts.isAwaited(name) ? restored_at : undefined,
     holdCount: guarded.reduce((sum, { reservationIndex }) => sum + reservationIndex.countHoldsFor(name), 0),

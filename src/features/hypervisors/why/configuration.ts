@@ -1,5 +1,4 @@
 // Findings that follow from the configuration of a Proxmox guest.
-import { isOfStoppedCopy } from '../guest/copy-words.ts';
 import { isSameHost, isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { describeGuest, isConfiguredFor } from '../holds/static-addresses.ts';
@@ -37,9 +36,9 @@ export function configurationLink({ hosts, visibility }: Sources, scope: Scope, 
   const findings = guests.flatMap((guest) => {
     const networks = (guest.addresses ?? []).flatMap(({ ip, vrf }) => visibility.containing(scope, ip, vrf));
     const problem = guestProblemOf(hosts, guest, networks);
-    if (problem === undefined) return [];
-    const kind = isOfStoppedCopy(problem) ? 'stopped_copy' : 'unserved_guest';
-    return brokenBy(kind, scope, problem, 'The guest cannot be served');
+    if (!problem) return [];
+    const kind = problem.kind === 'stopped_copy' ? 'stopped_copy' : 'unserved_guest';
+    return brokenBy(kind, scope, problem.text, 'The guest cannot be served');
   });
   if (findings.length > 0) return findings.find(({ kind }) => kind !== 'stopped_copy') ?? findings[0];
 

@@ -3,7 +3,7 @@ import { NOT_SEEN } from '../../../api/wording/chain-words.ts';
 import { conflictRemedyOf } from '../../../api/wording/drift-words.ts';
 import { conflictRenewalMs } from '../../observed/agents.ts';
 import type { AgentSighting } from '../../observed/observed.ts';
-import { isAboutSecondGuest, vmNamedIn } from '../../../api/values/lost-address-words.ts';
+import { hostProblemsOf } from '../../../api/values/host-problems.ts';
 import { standsForHost } from '../../../core/pool/decide/host.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -200,11 +200,11 @@ export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubjec
   const id = foldVm(guestIdOf(allocation));
   for (const [name, other] of hosts.all) {
     if (name === host || !hosts.serves(name, network.id)) continue;
-    const { kept = [], problems } = other.report;
+    const { kept = [] } = other.report;
     // A host that was declared dead has lost its holds. Its agent reports a problem instead; see features/hypervisors/agent/reconciler.ts.
     const isRunning =
       kept.some((each) => each.id === hold?.id && each.by === 'running') ||
-      problems.some((text) => vmNamedIn(text) === id && isAboutSecondGuest(text));
+      hostProblemsOf(other.report).some(({ kind, vm_id }) => kind === 'second_guest' && vm_id === id);
     if (!isRunning || statuses.statusOf(scope, other, false).status !== 'online') continue;
     const move = command('vm move', vm.id, '--to', name, '--force', '--from', host);
     if (isLimited(scope)) return brokenLink('second_guest', 'The VM also runs on another host', ASK_OPERATOR);

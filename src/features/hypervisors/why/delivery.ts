@@ -1,5 +1,5 @@
 // The links from an address to its lease: MAC, host, agent, dnsmasq, start, and lease.
-import { isAboutLoss } from '../../../api/values/lost-address-words.ts';
+import { hostProblemsOf, isAboutLoss } from '../../../api/values/host-problems.ts';
 import { awaitedRemedy } from '../../../api/wording/reconnect-words.ts';
 import { LOSS } from '../../../base/wait-words.ts';
 import { dhcpObstacleOf } from '../guest/dhcp.ts';
@@ -92,9 +92,11 @@ function withoutDhcp(
 ): LinkFinding {
   const text = `ippool runs no DHCP in ${cidrText}${own !== undefined && hosts.isServed(id) ? ` on ${own}` : ''}`;
   if (host && !host.death && !isLimited(scope)) {
-    const { name, networks, problems } = host.report;
-    const problem = problems.find((each) => networks.length === 0 || each.split(' ').includes(cidrText));
-    if (problem !== undefined) return unknownLink(`${text}, and the agent on ${name} reports a problem`, problem);
+    const { name, networks } = host.report;
+    const problem = hostProblemsOf(host.report).find(
+      (each) => networks.length === 0 || each.networks?.includes(cidrText),
+    );
+    if (problem) return unknownLink(`${text}, and the agent on ${name} reports a problem`, problem.text);
   }
   return skippedLink(`${text}, so the guest must configure ${ip} itself: ${configAdviceFor(vm)}`);
 }
@@ -189,11 +191,13 @@ function faultOf(
 }
 
 /** Derives a finding from the host's problems, while the agent's reports about guests, which name the affected addresses, fail. */
-function fromProblems({ scope }: WhySubject, { report: { problems, networks } }: Host): LinkFinding {
-  const first = problems.find((problem) => !isAboutLoss(problem));
-  if (first === undefined) return okLink('The agent reports no problem');
-  if (networks.length === 1 && first.startsWith('dnsmasq is not running')) {
-    return brokenBy('dnsmasq_of_host', scope, first, 'dnsmasq is not running');
+function fromProblems({ scope, network, ip }: WhySubject, { report }: Host): LinkFinding {
+  const first = hostProblemsOf(report).find((problem) => !isAboutLoss(problem));
+  if (!first) return okLink('The agent reports no problem');
+
+  const { kind, networks, text } = first;
+  if (kind === 'dnsmasq' && (networks?.includes(network.cidrText) ?? report.networks.length === 1)) {
+    return brokenBy('dnsmasq_of_host', scope, text, `dnsmasq cannot serve ${ip}`);
   }
-  return unknownLink('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : first);
+  return unknownLink('The agent reports a problem, which may affect this VM', isLimited(scope) ? ASK_OPERATOR : text);
 }

@@ -1,4 +1,5 @@
-import { reportedProblem, type WithRemedy } from '../../../base/remedy.ts';
+import { reportedProblem } from '../../../api/values/released-sentences.ts';
+import type { WithRemedy } from '../../../base/remedy.ts';
 import { DAY_SECONDS, HOUR_SECONDS } from '../../../base/time-units.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { FindingKind } from './ratings.ts';

@@ -1,6 +1,5 @@
 // Singles out the VMs that may have a problem, from reports, sightings, and indexes. Whether they have one is decided by their chains.
-import { isStarting } from '../../../api/values/starting-host.ts';
-import { vmNamedIn } from '../../../api/values/lost-address-words.ts';
+import { hostProblemsOf, isStarting } from '../../../api/values/host-problems.ts';
 import { dnsNameOf } from '../../checks/name-hashes.ts';
 import { parseAddress } from '../../../base/net/address.ts';
 import { isInDomain } from '../../../base/net/host-name.ts';
@@ -65,9 +64,9 @@ export class Suspects {
 
   *#reportedBy(host: Host): Found {
     const { hosts, visibility } = this.#options;
-    const { name, problems, filter = [], kept = [] } = host.report;
+    const { name, filter = [], kept = [] } = host.report;
     yield* this.#guestsOf(host, 'contradicted');
-    for (const problem of problems) yield this.#named(vmNamedIn(problem), name);
+    for (const { vm_id } of hostProblemsOf(host.report)) yield this.#named(vm_id, name);
     for (const finding of filter) yield this.#named(senderOf(finding, host.report)?.vm_id ?? finding.vm_id, name);
     for (const { vrf, ip } of filter) if (ip !== undefined) yield this.#ownerOf({ vrf, ip });
     const isKeptByGuest = new Set(kept.flatMap(({ id, by }) => (by === 'running' ? id : [])));

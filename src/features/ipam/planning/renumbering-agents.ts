@@ -1,3 +1,4 @@
+import { hostProblemsOf, mayAffectNetwork } from '../../../api/values/host-problems.ts';
 import type { TokenTable } from '../../../core/access/token-table.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
@@ -21,7 +22,7 @@ export function refuseLimitedHosts(hosts: HostTable, tokens: TokenTable, source:
   }
 }
 
-/** Finds a host that serves an old address by DHCP, but does not serve the new network or reports a problem with the new network. */
+/** Finds a host that serves an old address by DHCP, but does not serve the new network or reports a problem that may affect it. */
 export function findUnreadyHost(
   hosts: HostTable,
   source: Network,
@@ -29,9 +30,11 @@ export function findUnreadyHost(
   { attributes: { mac, host, migrating_to } }: Allocation,
 ): string | undefined {
   if (mac === undefined) return undefined;
-  const isReady = (name: string) =>
-    hosts.serves(name, target.id) &&
-    !hosts.all.get(name)?.report.problems.some((problem) => problem.includes(target.cidrText));
+  const isReady = (name: string) => {
+    const report = hosts.all.get(name)?.report;
+    if (!report || !hosts.serves(name, target.id)) return false;
+    return !hostProblemsOf(report).some((problem) => mayAffectNetwork(problem, target.cidrText));
+  };
   return [host, migrating_to].find((name) => name !== undefined && hosts.serves(name, source.id) && !isReady(name));
 }
 

@@ -2,7 +2,9 @@ import { addressField, macField, timeField } from '../../../api/validation/field
 import type { HOST_OPERATIONS } from '../../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../../api/schemas/hosts.ts';
 import type { Resumption } from '../../../api/schemas/hypervisors.ts';
+import type { ProblemDetails } from '../../../api/values/problem-details.ts';
 import type { ConfiguredGuest } from '../../../api/schemas/inventory.ts';
+import { invalid } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import type { Health } from '../../../core/engine/health.ts';
 import type { HostUseCases } from '../../../features/hypervisors/hosts/use-cases.ts';
@@ -72,6 +74,9 @@ export function hostHandlers(
 
     'PUT /api/v1/hosts/{host}': async (ctx, { params, body }) => {
       const { problems = [], confirmed = [], kept = [], missing = [], recovered_from } = body;
+      if (body.problem_details && body.problem_details.length !== problems.length) {
+        throw invalid('problem_details', 'it must have one entry for each of problems');
+      }
       const recoveredFrom = recovered_from === undefined ? undefined : timeField('recovered_from', recovered_from);
       const report = {
         bindings: body.bindings,
@@ -90,6 +95,7 @@ export function hostHandlers(
         })),
         inventory: body.inventory?.map(guestOf),
         problems,
+        problem_details: body.problem_details?.map(detailsOf),
         addresses: body.addresses?.map((ip, index) => ipField(`addresses[${index}]`, ip)),
         confirmed,
         listHolds: ctx.get('X-List-Holds') !== 'false',
@@ -226,8 +232,20 @@ export function hostHandlers(
 }
 
 /** Leaves out unknown fields, which must not be stored. */
+function detailsOf({ kind, vm_id, hostname, ip, networks, is_starting }: ProblemDetails): ProblemDetails {
+  return {
+    kind,
+    ...(vm_id !== undefined && { vm_id }),
+    ...(hostname !== undefined && { hostname }),
+    ...(ip !== undefined && { ip }),
+    ...(networks && { networks }),
+    ...(is_starting && { is_starting }),
+  };
+}
+
+/** Leaves out unknown fields too. */
 function guestOf(guest: ConfiguredGuest, index: number): ConfiguredGuest {
-  const { vm_id, vmid, kind, name, host, left_out, skipped, problem } = guest;
+  const { vm_id, vmid, kind, name, host, left_out, skipped, problem, problem_kind } = guest;
   const addresses = guest.addresses?.map(({ vrf, ip, mac, dormant }, at) => ({
     vrf,
     ip: ipField(`inventory[${index}].addresses[${at}].ip`, ip),
@@ -243,6 +261,7 @@ function guestOf(guest: ConfiguredGuest, index: number): ConfiguredGuest {
     ...(addresses && { addresses }),
     ...(left_out && { left_out }),
     ...(skipped && { skipped }),
+    ...(problem_kind && { problem_kind }),
     ...(problem !== undefined && { problem }),
   };
 }

@@ -1,3 +1,4 @@
+import { problemListsOf } from '../../../api/values/host-problems.ts';
 import type { Host, HostFeedMessage, HostVm, ServedNetwork } from '../../../api/schemas/hosts.ts';
 import type { Hypervisor } from '../../../api/schemas/hypervisors.ts';
 import { rangesOf } from '../../../core/pool/network/ranges.ts';
@@ -21,7 +22,7 @@ export function viewHost(host: HostStatus): Host {
     last_seen: new Date(lastSeen).toISOString(),
     ...(host.guestProblems.length > 0 && { guest_problems: [...host.guestProblems] }),
     in_step: isInStep,
-    problems: [...problems],
+    ...problemListsOf(problems),
     networks: networks.map(({ id, cidrText, vrf, settings: { name = '' } }) => {
       const settings = host.settings.get(id);
       return { id, cidr: cidrText, vrf, name, ...(settings && { settings }) };
@@ -53,7 +54,10 @@ export function viewHypervisor({ name, agent, reporter, isRetired }: KnownHost, 
     return { name, status, last_seen: timeOf(heardAt), problems: obstacles, vms, awaited: isAwaited, programs };
   }
 
-  const host = viewHost({ ...agent, problems: [...agent.problems, ...obstacles] });
+  const host = viewHost({
+    ...agent,
+    problems: [...agent.problems, ...obstacles.map((text) => ({ kind: 'other', text }))],
+  });
   return { ...host, vms, awaited: isAwaited || agent.restoredAt !== undefined, programs: ['agent', ...programs] };
 }
 
@@ -84,7 +88,7 @@ export function viewBinding(
       ...(idle.length > 0 && { idle: [...idle] }),
     };
   });
-  return { networks: views, problems: [...problems] };
+  return { networks: views, problems: problems.map(({ text }) => text) };
 }
 
 /** Converts the VMs of a host to bodies of responses. */

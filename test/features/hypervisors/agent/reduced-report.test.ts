@@ -11,25 +11,31 @@ const refusal = (status: number, field?: string) =>
   new ApiError({ status, code: 'invalid_request', error: 'Refused', details: { field } });
 
 describe('reducedReport', () => {
-  it('a report that is too large loses its longest list first, and never turns the port filter off', () => {
+  it('a report that is too large loses the static addresses last, and never turns the port filter off', () => {
+    const inventory = [{ vmid: '100', name: 'x'.repeat(1000) }];
+    const filter = [{ ip: '10.9.0.2' }];
     const reports = [];
-    let report = { ...ESSENTIAL, kept, missing, filter: [{ ip: '10.9.0.2' }] };
+    let report = { ...ESSENTIAL, inventory, kept, missing, filter };
     while ((report = reducedReport(report, refusal(413)))) reports.push(report);
     assert.deepEqual(reports, [
-      { ...ESSENTIAL, kept, filter: [{ ip: '10.9.0.2' }] },
-      { ...ESSENTIAL, filter: [{ ip: '10.9.0.2' }] },
+      { ...ESSENTIAL, inventory, kept, filter },
+      { ...ESSENTIAL, inventory, filter },
+      { ...ESSENTIAL, inventory, filter: [] },
       { ...ESSENTIAL, filter: [] },
     ]);
   });
 
   it('a service of 1.2.0 gets everything but the fields that it does not know', () => {
-    const known = { ...ESSENTIAL, kept, missing };
-    assert.deepEqual(reducedReport({ ...known, defined: [] }, refusal(400, 'defined')), known);
+    const guest = { vmid: '100', problem: 'It has the UUID of 101' };
+    const known = { ...ESSENTIAL, kept, missing, problems: ['It fails'], inventory: [guest] };
+    const inventory = [{ ...guest, problem_kind: 'stopped_copy' }];
+    const report = { ...known, defined: [], problem_details: [{ kind: 'other' }], inventory };
+    assert.deepEqual(reducedReport(report, refusal(400, 'inventory[0].problem_kind')), known);
     assert.equal(reducedReport(known, refusal(400)), undefined);
   });
 
   it('an invalid entry costs only its own list', () => {
-    const report = { ...ESSENTIAL, kept, defined: [] };
+    const report = { ...ESSENTIAL, kept };
     assert.deepEqual(reducedReport({ ...report, missing }, refusal(400, 'missing[0].remedy')), report);
     assert.equal(reducedReport(report, refusal(503)), undefined);
   });

@@ -63,7 +63,17 @@ describe('the renumbering of a network that agents serve', () => {
     const bindings = [{ networks: ['lan'] }];
     await hosts.report('hv1', { bindings, problems: ['dnsmasq does not listen on an address in 10.10.0.0/24'] });
     await assert.rejects(confirm(), { code: 'renumbering_conflict' });
-    await hosts.report('hv1', { bindings });
+    // A problem that does not say what it concerns may concern the new network.
+    const problems = ['It fails'];
+    for (const problem_details of [undefined, [{ kind: 'later' }], [{ kind: 'dnsmasq', networks: ['10.10.0.0/24'] }]]) {
+      await hosts.report('hv1', { bindings, problems, problem_details });
+      await assert.rejects(confirm(), { code: 'renumbering_conflict' });
+    }
+    await hosts.report('hv1', {
+      bindings,
+      problems,
+      problem_details: [{ kind: 'dnsmasq', networks: ['10.9.0.0/29'] }],
+    });
     assert.equal(await statusLater(), 'completed');
   });
 });

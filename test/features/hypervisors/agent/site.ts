@@ -66,8 +66,9 @@ export class Hypervisor {
   /** @param server instead of that of the settings */
   async start(server = this.settings.server): Promise<this> {
     const settings = { ...this.settings, server };
-    const client = clientOf(settings, this.#token, { log, now: () => this.elapsedMs });
-    this.#agent = await Agent.open(settings, {
+    const { release = { Agent, clientOf } } = this.#options;
+    const client = release.clientOf(settings, this.#token, { log, now: () => this.elapsedMs });
+    this.#agent = await release.Agent.open(settings, {
       client,
       log,
       now: () => Date.now(),
@@ -159,6 +160,8 @@ export class Hypervisor {
 const addressesIn = (views: readonly HostVm[]) => new Set(views.flatMap(({ dhcp, held }) => [...dhcp, ...held]));
 
 interface Access {
+  /** The code of another release. */
+  readonly release?: { Agent: typeof Agent; clientOf: typeof clientOf };
   readonly token?: string;
   readonly networks?: string[];
   readonly machine?: string[];

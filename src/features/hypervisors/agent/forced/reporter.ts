@@ -1,3 +1,4 @@
+import type { HostProblem } from '../../../../api/values/problem-details.ts';
 import { type ForcedStartConflicts, MAX_LISTED } from '../../../../api/schemas/forced-starts.ts';
 import type { HostsClient } from '../../../../client/hosts.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
@@ -26,14 +27,14 @@ interface ForcedReporterOptions {
  */
 export class ForcedReporter {
   readonly #options: ForcedReporterOptions;
-  #problems: readonly string[] = [];
+  #problems: readonly HostProblem[] = [];
 
   constructor(options: ForcedReporterOptions) {
     this.#options = options;
   }
 
   /** The conflicts of the forced guests that still run, each with its remedy. */
-  get problems(): readonly string[] {
+  get problems(): readonly HostProblem[] {
     return this.#problems;
   }
 
@@ -59,24 +60,29 @@ export class ForcedReporter {
     return !start || this.#options.claims.claim(record, start.at);
   }
 
-  async #problemsOf(record: VmRecord): Promise<string[]> {
+  async #problemsOf(record: VmRecord): Promise<HostProblem[]> {
     const { host } = this.#options;
     const { id, isForced, state, view, dhcp } = record;
     if (!isForced || state !== 'running') return [];
     const addresses = addressesInUse(record);
     if (isHome(view, host) && addresses.every((place) => isProtected(record, place))) return [];
     const { disputed, other_host } = await this.#send(record, { addresses, macs: dhcp.map(({ mac }) => mac) });
-    const conflicts = disputed.map(
-      (ip) =>
-        `it may use ${ip}, which belongs to another owner (see ippool search ${ip}). Restart VM ${id} from the hypervisor, without any saved state`,
-    );
+    const problemOf = (conflict: string): HostProblem => ({
+      kind: 'vm',
+      vm_id: id,
+      text: `VM ${id} was started by force, but ${conflict}`,
+    });
+
+    const problems: HostProblem[] = disputed.map((ip) => {
+      const text = `it may use ${ip}, which belongs to another owner (see ippool search ${ip}). Restart VM ${id} from the hypervisor, without any saved state`;
+      return { ...problemOf(text), ip };
+    });
     if (other_host !== null) {
       const move = `ippool vm move ${shellWord(id)} --to ${shellWord(host)} --force --from ${shellWord(other_host)}`;
-      conflicts.push(
-        `its addresses belong to host ${other_host}. If it runs there too, stop it on ${host}; otherwise run ${move}`,
-      );
+      const text = `its addresses belong to host ${other_host}. If it runs there too, stop it on ${host}; otherwise run ${move}`;
+      problems.push(problemOf(text));
     }
-    return conflicts.map((text) => `VM ${id} was started by force, but ${text}`);
+    return problems;
   }
 
   async #record(record: VmRecord, start: ForcedStart): Promise<void> {

@@ -19,13 +19,15 @@ interface Served {
   of(config: VmConfig, cluster: Pick<ProxmoxCluster, 'vms'>): object | undefined;
 }
 
+export type InventoryProblem = Required<Pick<ConfiguredGuest, 'problem' | 'problem_kind'>>;
+
 /** Lists for the service the guests of this node, and every guest of the cluster that has a static address on a bound bridge. */
 export class InventoryReporter {
   readonly #agent: Agent;
   readonly #served: Served;
   /** The guests, by VMID. `#problems` is keyed by VMID too. */
   #guests: ReadonlyMap<string, ConfiguredGuest> = new Map();
-  #problems: ReadonlyMap<string, string> = new Map();
+  #problems: ReadonlyMap<string, InventoryProblem> = new Map();
   /** The guests that are configured with each address, by VRF and address. Dormant addresses are left out. */
   #byAddress = new SetMap<string, ConfiguredGuest>();
   #firstOmitted: ConfiguredGuest | undefined;
@@ -66,7 +68,7 @@ export class InventoryReporter {
   }
 
   /** @param problems the problem of each guest, by VMID */
-  setProblems(problems: ReadonlyMap<string, string>): void {
+  setProblems(problems: ReadonlyMap<string, InventoryProblem>): void {
     this.#problems = problems;
     this.#publish();
   }
@@ -93,8 +95,9 @@ export class InventoryReporter {
     const listed = all.slice(0, INVENTORY_LIMITS.guests).filter(fits);
     this.#firstOmitted = all[listed.length];
     const guests = listed.map((guest) => {
-      const problem = this.#problems.get(guest.vmid)?.slice(0, INVENTORY_LIMITS.problem);
-      return problem !== undefined && fits({ problem }) ? { ...guest, problem } : guest;
+      const found = this.#problems.get(guest.vmid);
+      const fields = found && { ...found, problem: found.problem.slice(0, INVENTORY_LIMITS.problem) };
+      return fields && fits(fields) ? { ...guest, ...fields } : guest;
     });
     this.#agent.reporter.setInventory(guests);
   }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { ofStoppedCopy } from '../../guest/copy-words.ts';
+import type { InventoryProblem } from './inventory.ts';
 import { Mutex } from 'async-mutex';
 import type { MissingVm } from '../../../../api/schemas/hosts.ts';
 import { SetMap } from '../../../../base/collections/set-map.ts';
@@ -120,7 +120,7 @@ export class ProxmoxReconciler {
     const unsettled = new Set<string>();
     if (this.#agent.filter) await this.#reportPorts(all, touched);
 
-    const byVmid = new Map<string, string>();
+    const byVmid = new Map<string, InventoryProblem>();
     const run: Run = async (id, config, steps) => {
       try {
         for (const step of steps) {
@@ -134,7 +134,7 @@ export class ProxmoxReconciler {
         unsettled.add(id);
         if (config && byVmid.has(config.vmid)) return;
         problems.push(`${config ? guestLabelOf(config) : `VM ${id}`}: ${message}`);
-        if (config?.node === cluster.node) byVmid.set(config.vmid, message);
+        if (config?.node === cluster.node) byVmid.set(config.vmid, { problem: message, problem_kind: 'unserved' });
       }
     };
 
@@ -162,7 +162,8 @@ export class ProxmoxReconciler {
 
     for (const { config, problem, isRunning } of this.#copyProblems(cluster, all)) {
       if (isRunning && !byVmid.has(config.vmid)) problems.push(`${guestLabelOf(config)}: ${problem}`);
-      byVmid.set(config.vmid, isRunning ? problem : ofStoppedCopy(problem));
+      if (isRunning) byVmid.set(config.vmid, { problem, problem_kind: 'unserved' });
+      else byVmid.set(config.vmid, { problem: `${problem}. The copy is not running`, problem_kind: 'stopped_copy' });
     }
     inventory.setProblems(byVmid);
 

@@ -123,7 +123,9 @@ describe('with the hookscript alone', () => {
     }));
     const cluster = { ...(await pve1.root.files.membership()), vms };
     inventory.update(cluster);
-    inventory.setProblems(new Map(vms.map(({ vmid }) => [vmid, 'The network is full. '.repeat(20)])));
+    inventory.setProblems(
+      new Map(vms.map(({ vmid }) => [vmid, { problem: 'The network is full. '.repeat(20), problem_kind: 'unserved' }])),
+    );
     await pve1.host.agent.reporter.report();
     assert.equal((await admin.allocations.create({ network: 'lan', vm_id: 'other' })).ip, '10.9.0.3');
     assert.deepEqual(inventory.problems, []);
