@@ -25,7 +25,6 @@ import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { linkedOwner } from '../pool/owner/declared-owner.ts';
 import { calledOwner } from '../pool/owner/nic-identity.ts';
-import { supports } from '../store/formats.ts';
 import { type Affected, affectedBy, type Decision, type Earmark } from '../engine/commit/decision.ts';
 import { type Precondition, required } from '../engine/commit/precondition.ts';
 import type { Scope } from '../engine/scope/scope.ts';
@@ -80,11 +79,6 @@ export class Allocations {
     this.#visibility = core.visibility;
     this.#transactions = transactions;
     this.#forwarding = forwarding;
-  }
-
-  /** False while a node of the cluster runs a release that does not support lifetimes. */
-  canStoreLifetimes(): boolean {
-    return supports(this.#core.store, 'subnets');
   }
 
   /**

@@ -60,8 +60,7 @@ export class SidecarCalls {
    */
   async allocate(scope: Scope, network: string, body: AllocateRequest, vrf?: string, wait?: Wait): Promise<Reply> {
     const { allocations, waitQueue, hostLists } = this.#services;
-    const { vm_id, hostname, networks } = body;
-    const lifetime = body.lifetime && allocations.canStoreLifetimes() ? body.lifetime : undefined;
+    const { vm_id, hostname, networks, lifetime } = body;
     const name = hostname === '' ? undefined : (hostname ?? undefined);
     const request = {
       network: body.network ?? network,
@@ -76,12 +75,11 @@ export class SidecarCalls {
     };
 
     const view = request.report ? withRecoveryNote(this.#view, hostLists, scope) : this.#view;
-    const mayWarn = request.wishes ?? body.lifetime;
     if (!networks) {
       const result = await waitQueue.allocate(scope, [request], undefined, wait, () =>
         evenIfFull([request], ([each = request]) => allocations.allocate(scope, each)),
       );
-      const warnings = mayWarn ? this.#warningsOf(body, [result]) : result.warnings;
+      const warnings = request.wishes ? this.#warningsOf(body, [result]) : result.warnings;
       return { status: result.created ? 201 : 200, body: view(result), warnings };
     }
 
@@ -100,7 +98,7 @@ export class SidecarCalls {
   }
 
   /** Explains which fields of a request had no effect, and why. Returns undefined if all took effect. */
-  #warningsOf({ ip, mac, lifetime }: AllocateRequest, results: readonly AllocationResult[]): string[] | undefined {
+  #warningsOf({ ip, mac }: AllocateRequest, results: readonly AllocationResult[]): string[] | undefined {
     const warnings = new Set(results.flatMap((result) => result.warnings ?? []));
     if (ip && results.every(({ network }) => network.offsetOf(ip) === undefined)) {
       const cidrs = results.map(({ network }) => network.cidrText).join(' or ');
@@ -111,9 +109,6 @@ export class SidecarCalls {
       warnings.add(
         `mac was ignored: ${JSON.stringify(mac)} is neither auto nor a unicast MAC such as 52:54:00:12:34:56`,
       );
-    }
-    if (lifetime && !this.#services.allocations.canStoreLifetimes()) {
-      warnings.add('lifetime was ignored: the cluster has a node of an earlier release; upgrade all nodes');
     }
     return warnings.size === 0 ? undefined : [...warnings];
   }
