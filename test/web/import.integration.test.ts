@@ -87,7 +87,7 @@ describe('the import page', () => {
     );
   });
 
-  it('making a free address of an import the gateway shows its warnings first', async (t) => {
+  it('a free address of an import becomes the gateway without a warning that the network already had', async (t) => {
     const { client, choose, shows, importButton, press, form } = await start(t);
     await choose('lan.csv', 'IP Address,Netmask,Name\n10.7.0.1,/24,firewall');
     await shows('you can make it the gateway here after the import');
@@ -98,10 +98,7 @@ describe('the import page', () => {
     await client.networks.update('10.7.0.0/24', { boot_file: 'pxelinux.0', unique_mac: false });
 
     await press('Make 10.7.0.1 the gateway');
-    await form.send('Make it the gateway');
-    await form.says('Only DHCP');
-    assert.equal((await client.networks.get('10.7.0.0/24')).gateway, null);
-    await form.confirm('Only DHCP');
+    await form.submit('Make it the gateway');
     await shows('10.7.0.1 is now the gateway');
   });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Route } from 'playwright-core';
+import { MAX_LABELS } from '../../src/core/own-labels.ts';
 import { assertAccessible } from '../support/programs/chromium.ts';
 import { networkPage } from './pages/network.ts';
 import { networksPage } from './pages/networks.ts';
@@ -219,15 +220,10 @@ describe('the warnings of a change to a network', () => {
     assert.equal((await read()).description, 'corrected');
   });
 
-  it('"Drain" on the page of a network shows its warnings first', async () => {
-    const { client, form, press, read } = await openUsed(6, (id) => `#/networks/${id}`);
+  it('"Drain" does not repeat a warning that the network already had', async () => {
+    const { client, act, read } = await openUsed(6, (id) => `#/networks/${id}`);
     await client.networks.update('used-6', { boot_file: 'pxelinux.0', unique_mac: false });
-    await press('Drain');
-    await form.send('Drain');
-    await form.says('Only DHCP');
-    assert.equal((await read()).status, 'active');
-
-    await form.confirm('Only DHCP');
+    await act('Drain');
     assert.equal((await read()).status, 'deprecated');
   });
 
@@ -244,24 +240,14 @@ describe('the warnings of a change to a network', () => {
     assert.equal((await read()).excluded.length, 2);
   });
 
-  it('editing or draining several networks changes none before the warnings of all are shown', async () => {
+  it('editing several networks changes none if the change is refused for one', async () => {
     const { client, form, press, select, read } = await openUsed(3, () => '#/networks?within=10.144.0.0/16');
-    await client.networks.add({ cidr: '10.144.4.0/24', boot_file: 'pxelinux.0', unique_mac: false });
+    const labels = Object.fromEntries(Array.from({ length: MAX_LABELS }, (_, nth) => [`key${nth}`, 'a']));
+    await client.networks.add({ cidr: '10.144.4.0/24', labels });
     for (const cidr of ['10.144.3.0/24', '10.144.4.0/24']) await select(cidr);
     await press('Edit');
-    await form.enter({ Site: 'ams1' });
-    await form.says('Only DHCP sends boot_file');
+    assert.match(await form.refusal('Save', { Site: 'ams1', Labels: 'team=web' }), /^10\.144\.4\.0\/24: /);
     assert.equal((await read()).site, undefined);
-
-    await form.confirm('Only DHCP');
-    assert.equal((await read()).site, 'ams1');
-
-    await press('Drain');
-    await form.button('Drain').press('Enter');
-    await form.says('Only DHCP');
-    assert.equal((await read()).status, 'active');
-    await form.confirm('Only DHCP');
-    assert.equal((await read()).status, 'deprecated');
   });
 });
 

@@ -3,6 +3,7 @@ import type { AllocationChange, Client, NetworkAllocation } from '../../client/c
 import { formatRoughDuration } from '../../base/duration.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
+import { changeInTurn } from '../in-turn.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
@@ -18,38 +19,30 @@ interface FormProps {
   readonly onClose: () => void;
 }
 
-/** Changes the allocations one at a time. It skips any that no longer exist, so it can be retried after an error. */
-async function each(
-  client: Client,
-  allocations: readonly NetworkAllocation[],
-  change: (allocation: NetworkAllocation) => Promise<unknown>,
-): Promise<void> {
-  for (const allocation of allocations) {
-    try {
-      await change(await withSameOwner(client, allocation));
-    } catch (error) {
-      if (!isGone(error)) throw error;
-    }
+type Request = (allocation: NetworkAllocation) => Promise<unknown>;
+
+/** Skips an allocation that no longer exists, so that a form can be sent again after an error. */
+async function unlessGone(client: Client, allocation: NetworkAllocation, request: Request): Promise<void> {
+  try {
+    await request(await withSameOwner(client, allocation));
+  } catch (error) {
+    if (!isGone(error)) throw error;
   }
+}
+
+function each(client: Client, allocations: readonly NetworkAllocation[], change: Request): Promise<void> {
+  return changeInTurn(allocations, (allocation) => unlessGone(client, allocation, change));
 }
 
 /** Updates the allocations after a dry run for all of them, so that a change which is invalid for one is applied to none. */
 async function updateAll(
   client: Client,
   allocations: readonly NetworkAllocation[],
-  changeOf: (allocation: NetworkAllocation) => AllocationChange,
-): Promise<void> {
-  await each(client, allocations, (one) => send(client, 'previewUpdate', one, changeOf(one)));
-  await each(client, allocations, (one) => send(client, 'update', one, changeOf(one)));
-}
-
-function send(
-  { allocations }: Client,
-  method: 'update' | 'previewUpdate',
-  { id }: NetworkAllocation,
   change: AllocationChange,
-) {
-  return allocations[method](id, change);
+): Promise<void> {
+  for (const one of allocations)
+    await unlessGone(client, one, ({ id }) => client.allocations.previewUpdate(id, change));
+  await each(client, allocations, ({ id }) => client.allocations.update(id, change));
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
@@ -128,7 +121,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
 function AddTag({ client, allocations, onClose }: FormProps) {
   const [text, setText] = useState('');
   const tag = text.trim();
-  const tagsOf = ({ tags }: NetworkAllocation) => (tag === '' ? tags : [...new Set([...tags, tag])]);
+  const body = { tag_changes: { add: tag === '' ? [] : [tag] } };
   const [first] = allocations;
 
   return (
@@ -136,19 +129,15 @@ function AddTag({ client, allocations, onClose }: FormProps) {
       title={titleOf('Tag', allocations)}
       action="Add"
       onClose={onClose}
-      onSubmit={() => updateAll(client, allocations, (one) => ({ tags: tagsOf(one) }))}
+      onSubmit={() => updateAll(client, allocations, body)}
     >
       <Field label="Tag" value={text} onInput={setText} placeholder="rack-7" isRequired />
       <DryRun
         of={allocations}
         input={tag}
-        effect={async (one) => (await client.allocations.previewUpdate(one.id, { tags: tagsOf(one) })).tags.join(', ')}
+        effect={async (one) => (await client.allocations.previewUpdate(one.id, body)).tags.join(', ')}
       />
-      <CurlCommand
-        method="PATCH"
-        path={`/api/v1/allocations/${first?.id ?? ''}`}
-        body={{ tags: first ? tagsOf(first) : [] }}
-      />
+      <CurlCommand method="PATCH" path={`/api/v1/allocations/${first?.id ?? ''}`} body={body} />
     </Dialog>
   );
 }
@@ -164,14 +153,14 @@ function ChangeLabels({ client, allocations, onClose }: FormProps) {
       action="Save"
       isReady={change !== undefined}
       onClose={onClose}
-      onSubmit={() => updateAll(client, allocations, () => body)}
+      onSubmit={() => updateAll(client, allocations, body)}
     >
       {fields}
       <DryRun
         of={allocations}
         input={JSON.stringify(change ?? {})}
         effect={async (one) =>
-          formatLabels(userLabelsOf(change ? await send(client, 'previewUpdate', one, body) : one)) || 'no labels'
+          formatLabels(userLabelsOf(change ? await client.allocations.previewUpdate(one.id, body) : one)) || 'no labels'
         }
       />
       <CurlCommand method="PATCH" path={`/api/v1/allocations/${first?.id ?? ''}`} body={body} />

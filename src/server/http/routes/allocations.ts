@@ -44,6 +44,7 @@ import { respondEmpty, respondEntries, respondJson, respondParts } from '../resp
 import { SameMacs } from '../same-macs.ts';
 import { warnOfStrangers } from '../stranger-warning.ts';
 import type { Devices } from '../../../features/hypervisors/vms/devices.ts';
+import type { GuestWarnings } from '../../../features/hypervisors/vms/guest-warnings.ts';
 import type { VmDirectory } from '../../../features/hypervisors/vms/directory.ts';
 import { scopeOf } from '../access.ts';
 import { requestKeyOf } from '../requests/idempotency-key.ts';
@@ -62,6 +63,7 @@ interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly waitQueue: AllocationWaitQueue;
   readonly vmDirectory: VmDirectory;
   readonly devices: Devices;
+  readonly guestWarnings: GuestWarnings;
 }
 
 /** The cost of converting a request, in the steps of a time slicer. */
@@ -236,6 +238,7 @@ export function allocationHandlers(
         ttl: body.ttl,
       };
 
+      services.guestWarnings.omitKnown(scopeOf(ctx));
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       if (isAdopted && query.whole_nic) throw invalid('whole_nic', 'it cannot be combined with vm_id or nic');
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
