@@ -67,6 +67,7 @@ const OF_THE_WHOLE_SITE: readonly OperationId[] = [
   'GET /api/v1/discovery/resources/{resource}',
   'GET /api/v1/fenced-groups',
   'GET /api/v1/fenced-groups/{group}',
+  'PUT /api/v1/fenced-groups/{group}',
   'DELETE /api/v1/fenced-groups/{group}',
   'GET /api/v1/filter-exemptions',
   'PUT /api/v1/filter-exemptions/{vm_id}',
