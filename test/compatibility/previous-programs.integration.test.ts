@@ -165,6 +165,55 @@ describe('the previous release and the current code', { skip: missingProgram(pre
     });
   });
 
+  it("a command that is one request today does no more than it is asked to with the previous release's server", async (t) => {
+    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const run = (line: string, env = {}) => ippool([...line.split(' '), '--server', url], { env });
+      const json = async (line: string) => JSON.parse((await run(`${line} --json`)).stdout);
+      await run('network add fd00:1::/64 --name lan6');
+
+      await t.test('release --vm --nic and --network keep the other addresses', async () => {
+        for (const nic of ['eth0', 'eth1']) await run(`allocate web1 -n default,lan6 --nic ${nic}`);
+        assert.equal((await json('release --vm web1 --nic eth1')).released.length, 2);
+        assert.equal((await json('release --vm web1 --network lan6')).released.length, 1);
+        assert.equal((await json('list --vm web1')).length, 1);
+      });
+
+      await t.test('a command that needs the service to merge is refused', async () => {
+        await run('allocate db1 -n default,lan6');
+        await run('provider add lab --type fake --every 0 --only');
+        for (const line of [
+          'allocation edit db1 -d shop',
+          'account set aws:1 --name shop',
+          'policy set lab --approvals two',
+          'rule set lab --severity info',
+          'provider add lab --set subnets=2',
+          'provider limits lab --per-hour 5',
+        ]) {
+          assert.match((await run(line)).stderr, /^ippool: The service is too old to/, line);
+        }
+      });
+
+      await t.test('with --only, such a command works', async () => {
+        for (const line of ['account set aws:1 --regions a', 'provider add lab --type fake --set subnets=2']) {
+          const { code, stderr } = await run(`${line} --only`);
+          assert.equal(code, 0, stderr);
+        }
+      });
+
+      await t.test('allocate --from allocates', async () => {
+        const { code, stderr } = await runCli(['allocate', '--from', '-', '--server', url], { stdin: 'vm_id\nnew1\n' });
+        assert.equal(code, 0, stderr);
+        assert.match(stderr, /ignored: keep_existing/);
+      });
+
+      await t.test('token rotate prints the secret that works', async () => {
+        const first = (await run('token create root --role admin -q')).stdout.trim();
+        const second = (await run('token rotate root -q', { IPPOOL_TOKEN: first })).stdout.trim();
+        assert.equal((await run('token list', { IPPOOL_TOKEN: second })).code, 0);
+      });
+    });
+  });
+
   it("the previous release's client works with the current server", async () => {
     const exported = await importExport<typeof Library>(previousRelease(), 'ippool/client');
     await withServer(CURRENT, ['--memory'], ({ url }) => provision(new exported.Client({ server: url }), exported));

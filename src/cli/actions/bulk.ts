@@ -12,7 +12,7 @@ import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { messageOf } from '../advice/advice.ts';
 import { ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import type { Context } from '../command.ts';
-import { orForOlderService } from '../connect/older-service.ts';
+import { isOlderService } from '../connect/older-service.ts';
 import { withTtl } from '../exchange/columns.ts';
 import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
 import { openImportFile } from '../exchange/open-file.ts';
@@ -114,11 +114,10 @@ async function* send(
   try {
     for (let i = 0; i < rows.length; i += size) {
       const slice = rows.slice(i, i + size);
-      const request = { requests: slice.map(({ item }) => item), ...(atomic ? { atomic } : {}) };
+      const request = { requests: slice.map(({ item }) => item), keep_existing: true, ...(atomic ? { atomic } : {}) };
       // The key lets the client send the slice again, without a second address for each row that has no VM.
       const options = { idempotencyKey: input.flags.db === undefined ? randomUUID() : undefined };
-      const keeping = service.allocations.bulk({ ...request, keep_existing: true }, options);
-      const { results } = await orForOlderService(service, keeping, () => service.allocations.bulk(request, options));
+      const { results } = await service.allocations.bulk(request, options);
       yield slice.map(({ line }, at) => ({ line, ...results[at] }));
       progress.advance(slice.length);
     }
@@ -161,7 +160,7 @@ async function reportInterruption(
 }
 
 async function report(
-  { input, out }: Context,
+  { input, out, client }: Context,
   { file, source, vms }: Origin,
   outcomes: readonly Outcome[],
 ): Promise<number> {
@@ -170,8 +169,14 @@ async function report(
   else if (input.on('quiet')) for (const address of allocations.flatMap(expandAddresses)) await out.line(address);
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
 
+  // An older service changes them, and warns that it has ignored keep_existing.
   const kept = outcomes.filter(({ line, status }) => status === 200 && vms.has(line));
-  if (kept.length > 0 && out.isTable && !input.on('quiet')) {
+  if (
+    kept.length > 0 &&
+    out.isTable &&
+    !input.on('quiet') &&
+    !(await isOlderService(await client()).catch(() => false))
+  ) {
     const names = abbreviateNames([...new Set(kept.map(({ line }) => vms.get(line) ?? ''))]);
     out.note(oneLine(`Already allocated, and left unchanged: ${names}`));
   }

@@ -5,7 +5,7 @@ import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
-import { allocateWithChanges } from '../connect/older-service.ts';
+import { allocateWithChanges, withWholeLists } from '../connect/older-service.ts';
 import { idempotencyKeyOf, withIdempotencyKey } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
@@ -143,8 +143,10 @@ export const allocate: Command = {
     if (vm !== undefined) await (await advice()).refuseMistakenVm(context, vm);
 
     const service = await client();
+    // Without a VM or a key of the user's, the allocations are new, so their lists are empty.
+    const body = (request.vm_id ?? idempotencyKey) === undefined ? withWholeLists(request, []) : request;
     const send = (key: string | undefined) => {
-      const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...request, ...terms }, key);
+      const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...body, ...terms }, key);
       return sendSetAside(input, create).catch(async (error: unknown) => {
         const network = await (await advice()).networkInsteadOfDefault(context, error);
         return sendSetAside(input, (terms) => create({ ...terms, network }));

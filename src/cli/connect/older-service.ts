@@ -12,7 +12,6 @@ const TOO_OLD: readonly (readonly [fields: RegExp, text: string])[] = [
     'change single items: upgrade it, or list all items to keep (for a VM, all NICs) with --only',
   ],
   [/^(?:merge|region_changes)$/, 'keep the omitted values: upgrade it, or give all values with --only'],
-  [/^whole_nic$/, 'change several addresses at once: upgrade it, or edit each by its address'],
 ];
 
 export async function isOlderService(client: Client): Promise<boolean> {
@@ -41,9 +40,6 @@ export async function allocateWithChanges(client: Client, request: AllocationReq
   const send = (body: AllocationRequest) => client.allocations.create(body, { idempotencyKey });
   if (!(request.tag_changes ?? request.alias_changes)) return send(request);
 
-  // A request that cannot be repeated makes new allocations, whose lists are empty.
-  if ((request.vm_id ?? idempotencyKey) === undefined) return send(withWholeLists(request, []));
-
   const response = await send(request);
   const found = [response].flat();
   const isApplied = found.every(({ tags, aliases = [] }) =>
@@ -55,7 +51,8 @@ export async function allocateWithChanges(client: Client, request: AllocationReq
   return isApplied || !(await isOlderService(client)) ? response : send(withWholeLists(request, found));
 }
 
-function withWholeLists(request: AllocationRequest, found: readonly NetworkAllocation[]): AllocationRequest {
+/** Replaces the changes of tags and aliases with the lists that result for these allocations. */
+export function withWholeLists(request: AllocationRequest, found: readonly NetworkAllocation[]): AllocationRequest {
   const { tag_changes, alias_changes, ...rest } = request;
   const itemsOf = (list: 'tags' | 'aliases') => found.flatMap((each) => each[list] ?? []);
   return {
