@@ -32,6 +32,15 @@ it(
     const rule = 'POSTROUTING -t mangle -o br0 -p udp --dport 68 -j CHECKSUM --checksum-fill';
     await host.run(`systemctl stop ${unit}; iptables-nft -A ${rule}; ippool setup upgrade; iptables-nft -C ${rule}`);
 
+    // The unit stays off although the upgrade rewrites setup.json. Only a file without a version is older than the unit.
+    const stateAfterUpgrade = (edit: string) =>
+      host.run(`jq '${edit}' /etc/ippool/setup.json > edited; cp edited /etc/ippool/setup.json
+      ippool setup upgrade > /dev/null; jq .version /etc/ippool/setup.json
+      if systemctl is-active ${unit} > /dev/null; then echo on; else echo off; fi`);
+    assert.equal(await stateAfterUpgrade('.version = 3'), '4\noff\n');
+    assert.equal(await stateAfterUpgrade('del(.version)'), '4\non\n');
+    await host.run(`systemctl stop ${unit}; iptables-nft -C ${rule} || iptables-nft -A ${rule}`);
+
     // The unit runs, but its rule never appears, as on a kernel without the legacy tables.
     await host.run(`systemctl start ${unit}; iptables-legacy -D ${rule}
     printf '#!/bin/sh\\n[ "$4" != --check ]\\n' > failing; chmod +x failing

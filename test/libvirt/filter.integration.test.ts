@@ -27,17 +27,16 @@ it(
     await assertRefused(host, '--keep-dhcp --adopt default', 2, /cannot be combined with --adopt/);
     await host.run(`ip link add br0 up type bridge; ip link add eth0 up master br0 type veth peer name far0; ip link set far0 up
     ip address add 10.1.0.11/24 dev br0; ippool setup libvirt ${SHARED} --filter off`);
-    const settings = () =>
-      host.run('jq -c "[.bindings[].keep_dhcp]" /etc/ippool/agent.json; jq .version /etc/ippool/setup.json');
+    const settings = () => host.run('jq -c "[.bindings[].keep_dhcp]" /etc/ippool/agent.json');
     await host.run('ippool setup libvirt --filter off');
-    assert.equal(await settings(), '[null,true]\n4\n');
+    assert.equal(await settings(), '[null,true]\n');
     assert.match(await traces(), /table bridge ippool_dhcp/);
     assert.match(
       await host.run('ippool doctor | grep DHCP'),
       /br0: the replies of other servers are dropped for 0 NICs/,
     );
     await host.run('ippool setup libvirt --no-keep-dhcp --no-dedicated-domain');
-    assert.equal(await settings(), '[null,null]\n1\n');
+    assert.equal(await settings(), '[null,null]\n');
     assert.equal(await traces(), 'table bridge other\n');
     await host.run('ippool setup libvirt --keep-dhcp --filter report');
     await host.run('ippool setup libvirt --undo');

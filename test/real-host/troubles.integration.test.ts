@@ -222,7 +222,6 @@ describe('setup and doctor under real systemd', { skip: missingRealHost() }, () 
     assert.doesNotMatch(await host.run('virsh net-dumpxml ippool'), /vm\.internal/);
     await host.run(`${SETUP} --no-dedicated-domain`);
     assert.doesNotMatch(await host.run('resolvectl domain'), /lab\.test/);
-    assert.equal(await host.run('jq .version /etc/ippool/setup.json'), '1\n');
   });
 
   it('a host resolves VM names in an adopted libvirt network once the user runs the command that doctor suggests', async () => {

@@ -75,6 +75,11 @@ export function readRecord(path = RECORD_PATH): SetupRecord {
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
 }
 
+/** Whether setup.json was written by 0.1.0, which stored no version. */
+export function isUnversionedRecord(): boolean {
+  return existsSync(RECORD_PATH) && fieldsOf(RECORD_PATH).version === undefined;
+}
+
 function fieldsOf(path: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(readSettingsText(path, 'setup.json')) as object) };
@@ -94,14 +99,7 @@ function isServer(value: unknown): value is ServerRecord {
 }
 
 export function recordText(record: SetupRecord): string {
-  return jsonText({ version: versionOf(record), ...record });
-}
-
-/** The oldest version that can hold the record, so that an earlier release can still read it. */
-function versionOf({ segments, server }: SetupRecord): number {
-  if (segments.some(({ dedicated_domain }) => dedicated_domain)) return VERSION;
-  if (segments.some(({ keep_dhcp, vlan }) => keep_dhcp ?? vlan)) return 3;
-  return server ? 2 : 1;
+  return jsonText({ version: VERSION, ...record });
 }
 
 export function recordSteps(record: SetupRecord, subject = 'this setup'): SetupStep[] {

@@ -9,7 +9,7 @@ import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
 import { planExactNames } from './proxmox/exact-names.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
-import { readRecord, recordSteps } from './record.ts';
+import { isUnversionedRecord, readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
 import { planNodeUpgrade } from './server/node/upgrade.ts';
 import { joinPlans, planOf, setupRefusal, type StepPlan } from './steps.ts';
@@ -34,9 +34,9 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   const hooks = isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]);
 
   return joinPlans(
-    // Start the checksum units only when migrating an older record. With a current record, a stopped unit was turned off by the user.
+    // A setup without a version had no checksum units. After any later setup, a stopped unit was turned off by the user.
     planOf(
-      migration.length > 0
+      isUnversionedRecord()
         ? await checksumSteps(record.segments, programs)
         : [...checksumUnit('', programs).updateSteps(), ...(await checksumMoveSteps(record.segments, programs))],
     ),

@@ -95,7 +95,7 @@ export interface VmRecord {
     readonly startsUnseen: boolean;
     /** Whether a user has disconnected all its bound NICs. */
     readonly isDisconnected?: true;
-    /** Whether the guest has no UUID, so that it is identified by its MACs. That is true of every container. */
+    /** Only in files of earlier releases, for a guest without a UUID. Nothing reads it. */
     readonly lacksUuid?: boolean;
   };
   /** The changes that have not been sent to the service yet. */

@@ -4,16 +4,10 @@ import { Check } from 'typebox/schema';
 import { isGuarded, type VmRecord } from './record.ts';
 
 /**
- * The version of the format. Version 2 added the memory of guests, the epoch, and the machine. An agent discards files with a version that
- * it does not know, and a released version never gains a field (test/compatibility checks that).
+ * The version of the format. Version 2 added the memory of guests, the epoch, and the machine. Version 3 is read like version 2. An agent
+ * discards files with a version that it does not know, and a released version never gains a field (test/compatibility checks that).
  */
-const VERSION = 2;
-/**
- * The version for the record of a Proxmox guest without a UUID. The format is the same as in version 2, but the higher number makes an
- * older agent discard the file. An older agent cannot see such a guest, so with the record it would release the addresses of a running
- * guest. Without the record, it keeps them, as it does for any VM that is not defined yet.
- */
-const VERSION_WITHOUT_UUID = 3;
+const VERSION = 3;
 
 /** Checks the content of a file, and converts it to the current version. */
 type Reader = (content: unknown, version: number) => unknown;
@@ -67,15 +61,15 @@ export const READERS = {
   lost: (content) => checked(Lost, content),
 } as const satisfies Record<string, Reader>;
 
-export function formatFile(content: object & Pick<VmRecord, 'definition'>): string {
-  return JSON.stringify({ version: content.definition?.lacksUuid ? VERSION_WITHOUT_UUID : VERSION, content });
+export function formatFile(content: object): string {
+  return JSON.stringify({ version: VERSION, content });
 }
 
 /** @throws Error with the reason why the file is not usable */
 export function parseFile(text: string, reader: Reader): unknown {
   const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
-  if (version !== 1 && version !== VERSION && version !== VERSION_WITHOUT_UUID) {
-    throw new Error(`its version is not between 1 and ${VERSION_WITHOUT_UUID}`);
+  if (version !== 1 && version !== 2 && version !== VERSION) {
+    throw new Error(`its version is not between 1 and ${VERSION}`);
   }
   return reader(content, version);
 }

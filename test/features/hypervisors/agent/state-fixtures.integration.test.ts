@@ -1,7 +1,7 @@
 /*
  * Each folder fixture-vN is a state folder that an agent wrote in version N of the format; the release 568267cc wrote version 1.
  * Never rewrite one. In each, vm1 is running, vm2 is stopped, and vm3 is running and has been moved from 10.9.0.4 to 10.9.0.6.
- * Version 2 also has vm4, which is saved and has a snapshot. Version 3 is only for guests without a UUID, and has one container instead.
+ * Version 2 also has vm4, which is saved and has a snapshot. Version 3 has one Proxmox container instead.
  *
  * fixture-v2-optional has the optional fields and files of version 2. An operator has accepted its machine, vm1 has started with the
  * addresses of a peer, vm2 was forced to start, vm3 is transient and comes from a backup, and the hook has forced vm4 without the agent.

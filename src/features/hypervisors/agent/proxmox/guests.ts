@@ -195,7 +195,6 @@ export class ProxmoxGuests {
       macs: config.macs,
       startsUnseen: !callsHook(config),
       ...(isDisconnected && { isDisconnected }),
-      ...(uuidOf(config.options) === undefined && { lacksUuid: true }),
     };
     if (JSON.stringify(definition) !== JSON.stringify(records.find(id)?.definition)) {
       await records.change(id, (record) => withDefinition(record, definition));

@@ -1,7 +1,6 @@
 // Guests that call no hook, containers, and static addresses. Two agents and a real service run in this process.
 import assert from 'node:assert/strict';
 import { chmodSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { HOOKSCRIPT, parseConfig } from '../../../../../src/features/hypervisors/agent/proxmox/config.ts';
 import { ProxmoxHookCalls } from '../../../../../src/features/hypervisors/agent/proxmox/hook-calls.ts';
@@ -675,17 +674,6 @@ describe('a container', () => {
     pve1.root.setContainerRunning(200, false);
     await pve1.pass();
     assert.equal(await count(), 0);
-  });
-
-  it('the agent caches Proxmox containers in file format 3, but VMs in format 2, which older agents can read', async (t) => {
-    const { pve1, get } = await start(t);
-    pve1.root.define(100, vm(1));
-    pve1.root.defineContainer(200, veth(2));
-    await pve1.pass();
-    const versionOf = async (vmid: number) =>
-      JSON.parse(readFileSync(join(pve1.host.settings.state_dir, `vms/${(await get(vmid)).vm_id}.json`), 'utf8'))
-        .version;
-    assert.deepEqual([await versionOf(100), await versionOf(200)], [2, 3]);
   });
 
   it("a Proxmox container's released address stays blocked until its cgroup has no processes", async (t) => {
