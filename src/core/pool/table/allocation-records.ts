@@ -17,7 +17,7 @@ import {
   WIDE,
 } from './record-format.ts';
 import type { HostIndex } from './host-index.ts';
-import { NameIndex } from './name-index.ts';
+import { DnsNameIndex } from './dns-name-index.ts';
 import { storedNamesOf } from '../allocation/stored-names.ts';
 import type { AllocationMetadata } from '../network/metadata.ts';
 import { AllocationTally } from './tally.ts';
@@ -68,7 +68,7 @@ export class AllocationRecords implements Bounds<number> {
   readonly #reader = new ByteReader();
   /** Indexes the allocations that have a stored ID. */
   readonly #byId: HashIndex;
-  #names: NameIndex | undefined;
+  #names: DnsNameIndex | undefined;
   readonly #seed: number;
 
   /** @param seed the seed for hashing IDs; it should be random if clients choose them */
@@ -78,8 +78,8 @@ export class AllocationRecords implements Bounds<number> {
   }
 
   /** The index by name. It is created on first use, so that a site that never asks for a name does not pay for it. */
-  get names(): NameIndex {
-    return (this.#names ??= new NameIndex(this.#slabs, (record) => this.#namesOf(record), this.#seed));
+  get names(): DnsNameIndex {
+    return (this.#names ??= new DnsNameIndex(this.#slabs, (record) => this.#namesOf(record), this.#seed));
   }
 
   /** Size in bytes, including free slots. */

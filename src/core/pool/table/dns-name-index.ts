@@ -6,7 +6,7 @@ import type { Steps } from '../../../base/collections/steps.ts';
 const ADD = 2;
 
 /** Maps each host name, alias, and PTR name to the records that have it. An entry takes 11 to 13 bytes. */
-export class NameIndex {
+export class DnsNameIndex {
   readonly #slabs: SlabAllocator;
   readonly #namesOf: (record: number) => readonly string[];
   readonly #index: HashIndex;
