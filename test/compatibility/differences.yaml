@@ -27,4 +27,4 @@
   - GET /api/v1/(allocations|vms|networks) > .*\bq is gone
 
 '`reservation add --description` is gone':
-  - commands > reservation add > flags > --description is --reason is gone
+  - commands > (reservation add|reservation create|reserve) > flags > --description is --reason is gone

@@ -2,6 +2,7 @@
  * Each folder fixture-vN is a state folder that an agent wrote in version N of the format; the release 568267cc wrote version 1.
  * Never rewrite one. In each, vm1 is running, vm2 is stopped, and vm3 is running and has been moved from 10.9.0.4 to 10.9.0.6.
  * Version 2 also has vm4, which is saved and has a snapshot. Version 3 has one Proxmox container instead.
+ * Version 4 has only vm3, whose former address was its NIC's second one.
  *
  * fixture-v2-optional has the optional fields and files of version 2. An operator has accepted its machine, vm1 has started with the
  * addresses of a peer, vm2 was forced to start, vm3 is transient and comes from a backup, and the hook has forced vm4 without the agent.
@@ -10,6 +11,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { keptHolds } from '../../../../src/features/hypervisors/agent/memory.ts';
+import { formatFile } from '../../../../src/features/hypervisors/agent/state-files.ts';
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { uuidOf } from './libvirt/xml.ts';
 import { Hypervisor, macOf } from './site.ts';
@@ -126,6 +128,21 @@ describe('a saved guest in a state folder', () => {
     assert.equal((await start(hv, 4, true)).isCached, true);
     await assert.rejects(start(await open(t, 2, 'dmi:fedcba9876543210'), 4, true), { code: 'store_unavailable' });
   });
+});
+
+it("the agent remembers that a held address was a NIC's second one, and only such a record has version 4", async (t) => {
+  const hv = await open(t, 4);
+  await hv.stop();
+  const folder = await StateFolder.open(hv.settings.state_dir, { info: assert.fail, warn: assert.fail });
+  t.after(() => folder.close());
+  const [record] = folder.readVms();
+  assert.deepEqual(
+    record.retired.map(({ ip, isSecond }) => [ip, isSecond]),
+    [['10.9.0.4', true]],
+  );
+
+  const versions = [record, { ...record, retired: [] }].map((each) => JSON.parse(formatFile(each)).version);
+  assert.deepEqual(versions, [4, 3]);
 });
 
 it('while the service is down, an agent serves the address of a Proxmox container from a state folder of format version 3', async (t) => {

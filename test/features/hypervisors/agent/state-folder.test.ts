@@ -39,7 +39,7 @@ describe('StateFolder', () => {
       ['networks.json', fileOf({ networks: {}, names: [1] }), /invalid value/],
       ['vms/empty.json', '', /JSON/],
       ['vms/null.json', 'null', /invalid value/],
-      ['vms/later.json', fileOf(newRecord('later'), 4), /its version is not between 1 and 3/],
+      ['vms/later.json', fileOf(newRecord('later'), 5), /its version is not between 1 and 4/],
       ['vms/state.json', fileOf({ ...newRecord('state'), state: 'RUNNING' }, 1), /invalid value/],
       ['vms/images.json', fileOf({ ...newRecord('images'), images: undefined }), /a field is missing/],
     ] as const;
