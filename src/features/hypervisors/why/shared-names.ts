@@ -33,8 +33,9 @@ export class SharedNames {
     const key = keyOf(located);
     const holders: LocatedAllocation[] = [];
     for await (const slice of this.#sources.vmDirectory.addressesNamed(scope, name, network.vrf)) {
-      for (const each of slice)
+      for (const each of slice) {
         if (this.#hasDns(each.network) && keyOf(each) === key && fits(each, holders)) holders.push(each);
+      }
       if (holders.length >= MAX_FOR_NAME && hasSeveralVms(holders)) break;
     }
     return holders;

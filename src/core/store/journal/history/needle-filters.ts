@@ -10,7 +10,7 @@ const FILTER_BYTES = PART / 64;
 /** A folder has two journals, and a third during a compaction. */
 const MAX_JOURNALS = 4;
 /** The needles that the filters have: those of a search for a VM or an address. Only plain ASCII is the same in the file's bytes. */
-const FILTERED = /"(?:vm_id|ip)":"[ !#-[\]-~]*"|"end_ip":|"type":"networks_reshaped"/g;
+const FILTERED = /"(?:vm_id|ip)":"[ !#-[\]-~]*"|"end_ip":|"type":"networks_reshaped"/;
 
 interface Part extends ByteRange {
   readonly filter: Bloom;
@@ -61,7 +61,7 @@ async function extend(parts: Part[], handle: FileHandle, size: number): Promise<
     if (length === 0) return;
 
     const filter = new Bloom(new Uint8Array(FILTER_BYTES));
-    for (const needle of text.match(FILTERED) ?? []) filter.add('', needle);
+    for (const needle of text.match(new RegExp(FILTERED, 'g')) ?? []) filter.add('', needle);
     parts.push({ from, end: from + length, filter });
   }
 }
