@@ -64,12 +64,15 @@ export class RealizationFollower {
     this.#forgotAt = transactions.now();
   }
 
-  /** Whether a creation was never begun, and its network was in service before. A new network goes on waiting for another attempt. */
+  /**
+   * Whether the record of a creation that was never begun must go. A proposal from drift leaves nothing behind, and a network with VMs must
+   * be free to become active again. Any other network keeps the record, which tells the user why the requested subnet is missing.
+   */
   #isObsolete(block: string): boolean {
     const { pool, table } = this.#options;
     const network = pool.find(block);
     if (!network || !table.realizations.abandoned.has(block)) return false;
-    return !network.settings.drain || network.count > 0 || this.#proposalOf(block)?.drift !== undefined;
+    return this.#proposalOf(block)?.drift !== undefined || (network.settings.drain === true && network.count > 0);
   }
 
   #proposalOf(block: string) {
