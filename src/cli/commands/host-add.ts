@@ -1,4 +1,5 @@
 import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
+import { isLoopbackUrl } from '../../api/joining/join-secret.ts';
 import { MAX_JOIN_CA_LENGTH } from '../../api/joining/join-secret.ts';
 import { pemCertificates } from '../../base/process/certificates.ts';
 import { shellWord } from '../../base/shell-quote.ts';
@@ -51,6 +52,9 @@ export const hostAdd: Command = {
       out.note(`\nService:  ${added.urls.join(', ')}`);
       out.note(`CA:       ${added.fingerprint ?? 'not included; add --cacert FILE unless the CA is public'}`);
       out.note(`Revoke:   ippool token revoke ${shellWord(added.token)}`);
+      if (added.urls.every(isLoopbackUrl)) {
+        out.note("\nThat works only on the service's own machine. For another one, first run ippool setup server.");
+      }
     }
     return 0;
   },

@@ -11,7 +11,7 @@ import type { AppOptions } from './app-options.ts';
 
 type LiveNode = NonNullable<ClusterOverview['nodes']>[number];
 
-export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'tls'>;
+export type Directions = Pick<AppOptions, 'cluster' | 'advertiseUrl' | 'isLoopbackOnly' | 'tls'>;
 
 /** Keeps the secret short on a machine with many addresses. */
 const MAX_URLS = 8;
@@ -103,9 +103,12 @@ function clusterUrls(members: readonly LiveNode[]): string[][] {
 }
 
 /** Returns this node's candidate URLs. The service cannot know which of its names the new host can reach, so the host tries them all. */
-function ownUrls({ host, socket }: Context, { advertiseUrl, tls }: Directions): string[] {
+function ownUrls({ host, socket }: Context, { advertiseUrl, isLoopbackOnly, tls }: Directions): string[] {
   if (advertiseUrl !== undefined) return distinct([advertiseUrl]);
   if (!tls) return [];
+  // The other names in the certificate would lead nowhere. This request's name works, if only because something forwards the port.
+  if (isLoopbackOnly) return distinct([`https://${host}`]);
+
   const urls = distinct([`https://${host}`, ...coveredUrls(tls, String(socket.localPort))]);
   const remote = urls.filter((url) => !isLoopbackUrl(url));
   return remote.length > 0 ? remote : urls;
