@@ -9,7 +9,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import { LoginPage } from './login.tsx';
-import { PAGES, paletteEntriesFor } from './navigation/pages.ts';
+import { pagesFor, paletteEntriesFor } from './navigation/pages.ts';
 import { Sidebar } from './navigation/sidebar.tsx';
 import { NetworkDirectory } from './networks/names.tsx';
 import type { PageProps } from './page.ts';
@@ -43,6 +43,9 @@ function Screen({ store }: { readonly store: ConsoleStore }) {
     <main class="login">
       <h1>ippool</h1>
       <ErrorMessage error={error} />
+      <p class="hint">
+        This page tries again by itself. To find the cause, run <code>ippool doctor</code> on the server.
+      </p>
     </main>
   );
 }
@@ -54,7 +57,7 @@ interface ShellProps extends Pick<PageProps, 'live'> {
 
 function Shell({ store, session, live }: ShellProps) {
   const { client, can, route: requested, warnings } = store;
-  const pages = PAGES.filter(({ permission }) => can(permission));
+  const pages = pagesFor(can, session);
   const isShown = pages.some(({ page }) => page === requested.page);
   const route = isShown ? requested : { ...requested, page: pages[0]?.page ?? '', id: undefined };
 
@@ -69,7 +72,7 @@ function Shell({ store, session, live }: ShellProps) {
     return () => removeEventListener('keydown', open);
   }, []);
 
-  const title = PAGES.find(({ page }) => page === route.page)?.title ?? 'Overview';
+  const title = pages.find(({ page }) => page === route.page)?.title ?? 'Overview';
   useEffect(() => {
     document.title = `${title} · ippool`;
   }, [title]);
@@ -99,7 +102,9 @@ function Shell({ store, session, live }: ShellProps) {
           </NetworkDirectory>
         )}
       </main>
-      {isSearching && <Palette client={client} commands={paletteEntriesFor(can)} onClose={() => setSearching(false)} />}
+      {isSearching && (
+        <Palette client={client} commands={paletteEntriesFor(can, session)} onClose={() => setSearching(false)} />
+      )}
     </>
   );
 }

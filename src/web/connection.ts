@@ -7,6 +7,8 @@ import { fetchFromService } from './service-fetch.ts';
 const CONNECT_MS = 2000;
 /** The delay before reconnecting after the stream has ended or was refused, in milliseconds. */
 const RETRY_MS = 2000;
+/** How long the stream may be silent before it counts as lost, in milliseconds. The service sends a heartbeat every 15 seconds. */
+const SILENCE_MS = 25_000;
 const STREAM_TYPE = 'text/event-stream';
 
 /** Receives each message of the stream. It gets undefined when the stream opens or reopens, because changes may have been missed. */
@@ -23,12 +25,14 @@ export class LiveConnection {
   readonly #listeners = new Set<Listener>();
   readonly #onState: () => void;
   readonly #onError: () => void;
-  readonly #closed = new AbortController();
+  #isClosed = false;
+  #request = new AbortController();
   #retry: ReturnType<typeof setTimeout> | undefined;
+  #silence: ReturnType<typeof setTimeout> | undefined;
 
   /**
    * @param onState called when {@link isLost} changes
-   * @param onError called when the stream ends or cannot be opened: the session may have ended, or the service may be down
+   * @param onError called when the stream ends, falls silent, or cannot be opened: the session may have ended, or the service may be down
    */
   constructor(onState: () => void, onError: () => void) {
     this.#onState = onState;
@@ -47,14 +51,18 @@ export class LiveConnection {
 
   close(): void {
     clearTimeout(this.#retry);
-    this.#closed.abort();
+    this.#isClosed = true;
+    this.#request.abort();
   }
 
   /** @param onAttempted called when the stream has opened, or has failed to */
   async #connect(onAttempted?: () => void): Promise<void> {
+    this.#request = new AbortController();
+    this.#watch();
     await this.#read(onAttempted).catch(() => undefined); // the page shows only that the stream is lost
     onAttempted?.();
-    if (this.#closed.signal.aborted) return;
+    clearTimeout(this.#silence);
+    if (this.#isClosed) return;
 
     this.#retry = setTimeout(() => void this.#connect(), RETRY_MS);
     this.#setLost(true);
@@ -65,16 +73,22 @@ export class LiveConnection {
     const { ok, headers, body } = await fetchFromService(consoleUrlOf('/api/v1/activity'), {
       headers: { Accept: STREAM_TYPE },
       cache: 'no-store', // otherwise a second tab would wait for the first one's response to end
-      signal: this.#closed.signal,
+      signal: this.#request.signal,
     });
     if (!ok || !body || !headers.get('Content-Type')?.startsWith(STREAM_TYPE)) return;
 
     this.#setLost(false);
     this.#publish(undefined);
     onOpen?.();
-    for await (const { data } of messagesIn(textPiecesOf(body))) {
+    for await (const { data } of messagesIn(textPiecesOf(body, () => this.#watch()))) {
       if (data !== undefined) this.#publish(JSON.parse(data) as Activity);
     }
+  }
+
+  /** Ends the request unless something arrives in time. A service that hangs does not close its connections. */
+  #watch(): void {
+    clearTimeout(this.#silence);
+    this.#silence = setTimeout(() => this.#request.abort(), SILENCE_MS);
   }
 
   #publish(activity: Activity | undefined): void {
@@ -89,7 +103,10 @@ export class LiveConnection {
 }
 
 /** Safari cannot iterate over a stream with `for await`. */
-async function* textPiecesOf(body: NonNullable<Response['body']>): AsyncGenerator<string> {
+async function* textPiecesOf(body: NonNullable<Response['body']>, onPiece: () => void): AsyncGenerator<string> {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) yield piece.value;
+  for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+    onPiece();
+    yield piece.value;
+  }
 }

@@ -6,6 +6,9 @@ import { consoleUrlOf } from './root.ts';
 import { fetchFromService } from './service-fetch.ts';
 import { storedSessionKey, storeSessionKey } from './session-key.ts';
 
+/** A request about the session costs the service almost nothing, so it counts as hung after this many seconds. */
+const HUNG_S = 15;
+
 /** The response to GET /login/session. */
 export interface ConsoleSession {
   /** The user's name. It is null if the service requires a sign-in and nobody is signed in. */
@@ -13,6 +16,8 @@ export interface ConsoleSession {
   readonly role: string | null;
   /** Set if the user has the role `approver` in addition to `role`. */
   readonly is_approver?: true;
+  /** Set if the user is limited to a tenant or to some networks. */
+  readonly is_limited?: true;
   /** False if nobody has signed in, as when the service requires no sign-in. */
   readonly has_session: boolean;
   /** The key with which the session was loaded. It is not part of the response. */
@@ -64,13 +69,18 @@ export function isKnownUser(user: string | null): user is string {
 
 /** Sends a request about the session. @throws ApiError, Unreachable */
 async function call(path: string, init?: RequestInit): Promise<{ readonly body: unknown; readonly headers: Headers }> {
+  const hung = new AbortController();
+  const timer = setTimeout(() => hung.abort(new Error(`it has not answered for ${HUNG_S} seconds`)), HUNG_S * 1000);
+
   let response: Response;
   try {
-    response = await fetchFromService(consoleUrlOf(path), init);
+    response = await fetchFromService(consoleUrlOf(path), { ...init, signal: hung.signal });
     const { ok, status, headers } = response;
     if (ok) return { body: status === 204 ? undefined : await response.json(), headers };
   } catch (error) {
     throw new Unreachable(consoleUrlOf(''), error instanceof SyntaxError ? 'the response is not JSON' : error);
+  } finally {
+    clearTimeout(timer);
   }
   throw apiErrorOf(response, await response.text());
 }

@@ -8,6 +8,7 @@ import { Client } from '../../src/client/client.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { startServer } from '../support/server.ts';
 import { openNewSite } from './new-site.ts';
+import { loginPage } from './pages/login.ts';
 import { overviewPage } from './pages/overview.ts';
 import { consoleSite } from './site.ts';
 
@@ -83,6 +84,26 @@ describe('an open page', () => {
     await link('More in Reports').waitFor();
   });
 
+  it('a list says that its server hangs, and goes on when the server does', async (t) => {
+    const { server, page } = await openNewSite(t, '#/networks');
+    const live = page.locator('.state', { hasText: /^live$/ });
+    await page.clock.install();
+    await page.reload();
+    await page.getByText('172.16.0.0/24').first().waitFor();
+
+    server.child.kill('SIGSTOP');
+    try {
+      await page.clock.runFor(25_000);
+      await live.waitFor({ state: 'detached' });
+      await page.clock.runFor(15_000);
+      await page.getByRole('alert').getByText('has not answered').waitFor();
+    } finally {
+      server.child.kill('SIGCONT');
+    }
+    await page.getByRole('alert').waitFor({ state: 'detached' });
+    await live.waitFor();
+  });
+
   it('an overview whose timers were suspended, as in a hidden tab, does not report an outage', async (t) => {
     const { client, page } = await openNewSite(t, '');
     const { heading } = overviewPage(page);
@@ -104,6 +125,22 @@ describe('an open page', () => {
     await page.getByRole('link', { name: 'Networks', exact: true }).click();
     await page.getByText('Cannot reach').nth(1).waitFor({ state: 'attached' });
     assert.equal(await page.getByRole('alert').count(), 1);
+  });
+
+  it('a sign-out that does not reach the service says so, and can be repeated', async (t) => {
+    const { client, page } = await openNewSite(t, '');
+    const { form, press, token, signIn, shows } = loginPage(page);
+    const { secret } = await client.tokens.create({ name: 'root', role: 'admin' });
+    await page.reload();
+    await signIn(secret);
+    await page.getByTitle('role admin').waitFor();
+
+    await page.context().setOffline(true);
+    await press('Sign out');
+    await shows('You are still signed in');
+    await page.context().setOffline(false);
+    await form.send('Try again');
+    await token.waitFor();
   });
 
   it('a request for the session that fails after a later one has succeeded is not reported as an outage', async () => {

@@ -69,7 +69,7 @@ describe('Ctrl-K', () => {
     const { type, selected } = palette(page);
     await page.locator('.roles').waitFor();
 
-    for (const { title, href } of paletteEntriesFor(() => true)) {
+    for (const { title, href } of paletteEntriesFor(() => true, {})) {
       await type(title);
       await selected(title).waitFor();
       await page.keyboard.press('Enter');

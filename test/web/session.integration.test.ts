@@ -155,6 +155,23 @@ describe('a session with a token', () => {
     assert.equal(await page.getByLabel('Color by').inputValue(), 'use');
   });
 
+  it("a tenant's sidebar lists only pages that the service answers", async () => {
+    const admin = new Client({ server: local, token: SECRET });
+    await admin.tokens.setTenant({ name: 'acme', vrfs: ['acme'] });
+    const { secret } = await admin.tokens.create({ name: 'acme-ops', role: 'operator', tenant: 'acme' });
+    const { page, problems } = await openPage((await consoleSite()).browser, local);
+    await loginPage(page).signIn(secret);
+    await page.getByTitle('role operator').waitFor();
+
+    const links = page.getByRole('navigation').first().getByRole('link');
+    assert.ok(!(await links.allInnerTexts()).includes('Hypervisors'));
+    for (const link of await links.all()) {
+      await link.click();
+      await page.getByRole('heading', { level: 1 }).waitFor();
+    }
+    assert.deepEqual(problems, []);
+  });
+
   it('the console shows a viewer the changes that other users make', async () => {
     const admin = new Client({ server: local, token: SECRET });
     const { secret } = await admin.tokens.create({ name: 'watcher', role: 'viewer' });

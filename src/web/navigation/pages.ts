@@ -1,6 +1,6 @@
 import type { Permission } from '../../core/access/permissions.ts';
 import type { PaletteEntry } from '../palette/entries.ts';
-import { linkTo } from '../route.ts';
+import { linkTo, routeOf } from '../route.ts';
 import type { ConsoleSession } from '../session.ts';
 import type { IconName } from './icon.tsx';
 
@@ -11,6 +11,8 @@ export interface ConsolePage {
   readonly icon: IconName;
   /** The permission that a user needs to see the page. */
   readonly permission: Permission;
+  /** Set if the page is about the whole site, so that the service refuses it to a limited user. */
+  readonly isOfSite?: true;
   /** Whether the site uses the page's feature; true by default. The sidebar lists an unused page only while that page is shown. */
   readonly isInUse?: (session: ConsoleSession) => boolean;
 }
@@ -34,7 +36,7 @@ export const GROUPS: readonly Group[] = [
       { page: 'networks', title: 'Networks', icon: 'tree', permission: 'read' },
       { page: 'vms', title: 'VMs', icon: 'screen', permission: 'read' },
       { page: 'allocations', title: 'Allocations', icon: 'list', permission: 'read' },
-      { page: 'hypervisors', title: 'Hypervisors', icon: 'server', permission: 'read' },
+      { page: 'hypervisors', title: 'Hypervisors', icon: 'server', permission: 'read', isOfSite: true },
     ],
   },
   {
@@ -48,9 +50,16 @@ export const GROUPS: readonly Group[] = [
     title: 'Clouds',
     titleWithoutClouds: 'Review',
     pages: [
-      { page: 'discovery', title: 'Discovery', icon: 'cloud', permission: 'read', isInUse: hasClouds },
+      { page: 'discovery', title: 'Discovery', icon: 'cloud', permission: 'read', isOfSite: true, isInUse: hasClouds },
       { page: 'drift', title: 'Drift', icon: 'arrows', permission: 'read', isInUse: hasClouds },
-      { page: 'proposals', title: 'Proposals', icon: 'check', permission: 'read', isInUse: hasProposals },
+      {
+        page: 'proposals',
+        title: 'Proposals',
+        icon: 'check',
+        permission: 'read',
+        isOfSite: true,
+        isInUse: hasProposals,
+      },
     ],
   },
   {
@@ -64,7 +73,14 @@ export const GROUPS: readonly Group[] = [
   },
 ];
 
-export const PAGES: readonly ConsolePage[] = GROUPS.flatMap(({ pages }) => pages);
+type Can = (permission: Permission) => boolean;
+
+/** Returns the pages that a user may open. */
+export function pagesFor(can: Can, { is_limited }: ConsoleSession): ConsolePage[] {
+  return GROUPS.flatMap(({ pages }) => pages).filter(
+    ({ permission, isOfSite }) => can(permission) && !(isOfSite && is_limited),
+  );
+}
 
 /** The actions that the command palette offers in addition to the pages. */
 const ACTIONS = [
@@ -89,11 +105,13 @@ const ACTIONS = [
 ] as const satisfies readonly (readonly [string, string, string, Permission])[];
 
 /** The pages and actions of the palette. */
-export function paletteEntriesFor(can: (permission: Permission) => boolean): PaletteEntry[] {
+export function paletteEntriesFor(can: Can, session: ConsoleSession): PaletteEntry[] {
+  const pages = pagesFor(can, session);
+  const actions = ACTIONS.filter(
+    ([, , href, permission]) => can(permission) && pages.some(({ page }) => page === routeOf(href).page),
+  );
   return [
-    ...PAGES.map(
-      ({ page, title, permission }) => ({ kind: 'page', title, note: '', href: linkTo(page), permission }) as const,
-    ),
-    ...ACTIONS.map(([title, note, href, permission]) => ({ kind: 'action', title, note, href, permission }) as const),
-  ].filter(({ permission }) => can(permission));
+    ...pages.map(({ page, title }) => ({ kind: 'page', title, note: '', href: linkTo(page) }) as const),
+    ...actions.map(([title, note, href]) => ({ kind: 'action', title, note, href }) as const),
+  ];
 }

@@ -1,9 +1,10 @@
 import { useRef, useState } from 'preact/hooks';
 import type { PageProps } from '../page.ts';
+import { Dialog } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { type ConsoleSession, signOut } from '../session.ts';
 import { Icon } from './icon.tsx';
-import { type ConsolePage, GROUPS } from './pages.ts';
+import { type ConsolePage, GROUPS, pagesFor } from './pages.ts';
 
 interface SidebarProps extends Pick<PageProps, 'live' | 'can'> {
   readonly session: ConsoleSession;
@@ -21,8 +22,9 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
     setOpen(false);
   };
 
-  const isListed = ({ page, permission, isInUse }: ConsolePage) =>
-    can(permission) && (page === current || (isInUse?.(session) ?? true));
+  const permitted = pagesFor(can, session);
+  const isListed = (each: ConsolePage) =>
+    permitted.includes(each) && (each.page === current || (each.isInUse?.(session) ?? true));
   const groups = GROUPS.map(({ title, titleWithoutClouds, pages }) => ({
     title: session.has_clouds ? title : (titleWithoutClouds ?? title),
     pages: pages.filter(isListed),
@@ -66,12 +68,27 @@ export function Sidebar({ live, can, session, current, onSearch }: SidebarProps)
         <span class="text" title={`role ${session.role ?? ''}`}>
           {session.actor} <small>{session.role}</small>
         </span>
-        {session.has_session && (
-          <button type="button" onClick={() => void signOut()}>
-            Sign out
-          </button>
-        )}
+        {session.has_session && <SignOut />}
       </div>
     </header>
+  );
+}
+
+function SignOut() {
+  const [hasFailed, setFailed] = useState(false);
+  return (
+    <>
+      <button type="button" onClick={() => void signOut().catch(() => setFailed(true))}>
+        Sign out
+      </button>
+      {hasFailed && (
+        <Dialog title="You are still signed in" action="Try again" onClose={() => setFailed(false)} onSubmit={signOut}>
+          <p>
+            The service has not confirmed the sign-out. Try again when it is back, or clear this site's data in your
+            browser.
+          </p>
+        </Dialog>
+      )}
+    </>
   );
 }

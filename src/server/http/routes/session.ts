@@ -60,6 +60,7 @@ export function sessionRouter(identify: Identify, options: AppOptions): Router {
       actor: caller?.actor ?? null,
       role: caller ? (caller.role ?? 'admin') : null,
       ...(caller?.isApprover && { is_approver: true }),
+      ...(caller && isLimited(caller) && { is_limited: true }),
       has_session: caller !== undefined && sessionOf(ctx.req) !== undefined,
       has_provider: provider !== undefined,
       ...(hasNoTokens && { has_no_tokens: true }),
