@@ -131,20 +131,21 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
     ...(networks !== shownNetworks && { networks: listOf(networks).map(idOf) }),
     ...quotas,
   };
-  const save = async () => {
+  const refuseTaken = async () => {
     // The API would silently replace an existing tenant with the same name.
     if (tenant.name === '' && (await client.tokens.tenants()).some((each) => each.name === body.name)) {
       throw new Error(`The tenant ${body.name} already exists: edit it, or choose another name`);
     }
-    await client.tokens.setTenant(body);
   };
 
   return (
     <Dialog
       title={tenant.name === '' ? 'Add a tenant' : `Edit ${tenant.name}`}
       action="Save"
+      input={JSON.stringify(body)}
+      dryRun={refuseTaken}
       onClose={onClose}
-      onSubmit={save}
+      onSubmit={() => client.tokens.setTenant(body)}
     >
       {tenant.name === '' && <Field label="Name" value={name} onInput={setName} placeholder="acme" isRequired />}
       <Field label="VRFs" value={vrfs} onInput={setVrfs} placeholder="blue, green" />

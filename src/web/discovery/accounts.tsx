@@ -144,16 +144,21 @@ function AccountForm({ client, account, all, onClose }: FormProps) {
     ...(labels && { labels }),
   };
 
-  const save = async () => {
-    // The API would silently replace an existing account with the same key.
-    if (!account && all.some((each) => each.key === body.key)) {
-      throw new Error(`The account ${body.key} already exists: edit it`);
-    }
-    await client.accounts.set(body);
-  };
+  // The API would silently replace an existing account with the same key.
+  const refuseTaken = () =>
+    !account && all.some((each) => each.key === body.key)
+      ? Promise.reject(new Error(`The account ${body.key} already exists: edit it`))
+      : Promise.resolve();
 
   return (
-    <Dialog title={account ? `Edit ${key}` : 'Add an account'} action="Save" onClose={onClose} onSubmit={save}>
+    <Dialog
+      title={account ? `Edit ${key}` : 'Add an account'}
+      action="Save"
+      input={JSON.stringify(body)}
+      dryRun={refuseTaken}
+      onClose={onClose}
+      onSubmit={() => client.accounts.set(body)}
+    >
       {!account && <Field label="Key" value={key} onInput={set('key')} placeholder="aws:123456789012" isRequired />}
       <div class="pairs">
         {TEXTS.map(([name, label, example]) => (

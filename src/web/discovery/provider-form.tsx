@@ -41,20 +41,20 @@ export function ProviderForm({ client, provider, taken = [], onClose }: FormProp
     ...(provider?.reclaim && { reclaim: provider.reclaim }),
   };
 
-  const save = async () => {
-    if (taken.includes(body.name)) {
-      throw new Error(`The provider ${body.name} already exists: edit it, or choose another name`);
-    }
-    await client.providers.set(body);
-  };
+  const refuseTaken = () =>
+    taken.includes(body.name)
+      ? Promise.reject(new Error(`The provider ${body.name} already exists: edit it, or choose another name`))
+      : Promise.resolve();
 
   return (
     <Dialog
       title={provider ? `Edit ${provider.name}` : 'Add a provider'}
       action={provider ? 'Save' : 'Add'}
       isReady={type !== undefined}
+      input={JSON.stringify(body)}
+      dryRun={refuseTaken}
       onClose={onClose}
-      onSubmit={save}
+      onSubmit={() => client.providers.set(body)}
     >
       <ErrorMessage error={error} />
       {!provider && (
