@@ -84,6 +84,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly webhookAllow?: readonly string[];
   readonly apis?: HttpOptions['apis'];
   readonly hasNetbox?: boolean;
+  readonly consoleFiles?: HttpOptions['consoleFiles'];
   readonly revisions?: HttpOptions['revisions'];
   readonly identify?: HttpOptions['identify'];
   readonly limits?: HttpOptions['limits'];
@@ -153,6 +154,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     installation = new InstallationState(),
     providerAccess,
     webhookAllow = [],
+    consoleFiles,
     apis = [],
     hasNetbox = false,
     revisions,
@@ -252,6 +254,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     identify: identify ?? byToken({ tokens, now }),
     limits,
     templates,
+    consoleFiles,
     requests,
     metrics: new Metrics({
       requests,

@@ -58,7 +58,13 @@ export function changeOf(command: CommandCase): Change<CommandSite> {
 }
 
 /** A service in this process. Its clock stands still, and no job changes the state behind a command's back. */
-async function startCommandSite({ line, given = [], files = {}, options, prepare }: CommandCase): Promise<CommandSite> {
+export async function startCommandSite({
+  line,
+  given = [],
+  files = {},
+  options,
+  prepare,
+}: CommandCase): Promise<CommandSite> {
   const app = await createTestApp({ random: seededRandom(), keepDeletedMs: 86_400_000, ...options?.() });
   app.clock.now = Date.now();
   const server = createServer((request, response) => void app.handler(request, response)).listen(0, '127.0.0.1');

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
 
 /** What a proxy loses. Requests that change nothing, such as reads and dry runs, are not counted. */
 export interface Loss {
@@ -15,7 +16,12 @@ export interface Loss {
 export class LossyProxy {
   /** The changes that have arrived since {@link lose} was called, each as its method and path. */
   readonly changes: string[] = [];
-  readonly #server = createServer((incoming, response) => this.#forward(incoming, response));
+  readonly #server = createServer((incoming, response) => {
+    buffer(incoming).then(
+      (body) => this.#forward(incoming, body, response),
+      () => response.destroy(),
+    );
+  });
   readonly #target: string;
   readonly #afterChange: () => Promise<void>;
   #loss: Loss | undefined;
@@ -48,9 +54,10 @@ export class LossyProxy {
     this.#server.close().closeAllConnections();
   }
 
-  #forward(incoming: IncomingMessage, response: ServerResponse): void {
+  #forward(incoming: IncomingMessage, body: Buffer, response: ServerResponse): void {
     const { method = 'GET', url = '', headers } = incoming;
-    const isChange = !this.#isDown && method !== 'GET' && !url.includes('dry_run=true');
+    const isDryRun = url.includes('dry_run=true') || body.includes('"dry_run":true');
+    const isChange = !this.#isDown && method !== 'GET' && !isDryRun;
     if (isChange) this.changes.push(`${method} ${url}`);
 
     const loss = isChange && this.changes.length === this.#loss?.nth ? this.#loss : undefined;
@@ -72,6 +79,6 @@ export class LossyProxy {
     const outgoing = request(`${this.#target}${url}`, { method, headers, agent: false }, (each) => void answer(each));
     outgoing.on('error', () => response.destroy());
     response.on('close', () => outgoing.destroy());
-    incoming.pipe(outgoing);
+    outgoing.end(body);
   }
 }

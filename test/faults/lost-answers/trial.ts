@@ -28,6 +28,8 @@ export interface Change<S extends Site = Site> {
   readonly isQuick?: boolean;
   /** Set if it acts anew each time the user asks, as `allocate` without a VM does. Only its own retry is then tested. */
   readonly actsAnew?: boolean;
+  /** Set to lose only single requests and responses, which saves a third of the runs. */
+  readonly skipsOutages?: boolean;
   start(): Promise<S>;
   /** Does everything before the change is sent. @param url the proxy's */
   open(url: string, site: S): Promise<Attempt> | Attempt;
@@ -55,10 +57,11 @@ export async function survivesLosses<S extends Site>(change: Change<S>): Promise
 }
 
 /** Loses the first response, alone and with an outage, and then the second request. */
-function lossesOf(count: number, { actsAnew }: Pick<Change, 'actsAnew'>): Loss[] {
+function lossesOf(count: number, { actsAnew, skipsOutages }: Pick<Change, 'actsAnew' | 'skipsOutages'>): Loss[] {
+  const hasOutages = !actsAnew && !skipsOutages;
   const losses: Loss[] = [{ part: 'response', nth: 1, isOutage: false }];
-  if (!actsAnew) losses.push({ part: 'response', nth: 1, isOutage: true });
-  if (count > 1) losses.push({ part: 'request', nth: 2, isOutage: !actsAnew });
+  if (hasOutages) losses.push({ part: 'response', nth: 1, isOutage: true });
+  if (count > 1) losses.push({ part: 'request', nth: 2, isOutage: hasOutages });
   return losses;
 }
 
@@ -73,6 +76,7 @@ async function runOnce<S extends Site>(change: Change<S>, loss: Loss | undefined
 
   try {
     const attempt = await change.open(await proxy.start(), site);
+    await Promise.all(looks.splice(0)); // Preparing a form may change the site too.
     const before = await stateOf(site.client);
 
     proxy.lose(loss);
