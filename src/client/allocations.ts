@@ -103,7 +103,7 @@ export class AllocationsClient {
   /** Returns one page of the list. @param where.cursor the `next` value of the previous page */
   page(
     filter: AllocationFilter,
-    where: { readonly cursor?: string | undefined; readonly limit: number },
+    where: { readonly cursor?: string | undefined; readonly limit: number; readonly sort?: string },
   ): Promise<Page<NetworkAllocation>> {
     return this.#transport.page('GET /api/v1/allocations', { query: { ...queryOf(filter), ...where } });
   }

@@ -20,6 +20,22 @@ describe('the allocations in the console', () => {
     await site.client.networks.add({ cidr: '10.7.0.0/24', name: 'hosts', cooldown_seconds: 3600 });
   });
 
+  it("a click on a column's title sorts the allocations", async () => {
+    await site.client.networks.add({ cidr: '10.187.0.0/24', name: 'sorted' });
+    for (const vm_id of ['s-9', 's-10', 's-1']) await site.client.allocations.create({ network: 'sorted', vm_id });
+    const { page, problems } = await site.open('#/allocations?within=10.187.0.0%2F24');
+    const { rows } = allocationsPage(page);
+    for (const [title, first] of [
+      ['Name', /s-1(?!0)/],
+      ['Name', /s-10/],
+      ['Address', /s-9/],
+    ] as const) {
+      await page.getByRole('columnheader').getByText(title, { exact: true }).click();
+      await rows.first().filter({ hasText: first }).waitFor();
+    }
+    assert.deepEqual(problems, []);
+  });
+
   it('the console allocates addresses to several VMs after a dry run, and a second open page shows the result without a reload', async () => {
     const other = await site.open('#/allocations?within=10.7.0.0%2F24');
     await other.page.getByText('Nothing matches these filters').waitFor();

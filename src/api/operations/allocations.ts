@@ -1,3 +1,4 @@
+import { ALLOCATION_SORT_FIELDS, ordersOf } from '../values/list-orders.ts';
 import { BULK_BODY_LIMIT } from '../values/limits.ts';
 import {
   AllocationChange,
@@ -67,6 +68,11 @@ export const ALLOCATION_OPERATIONS = {
           oneOf('allocated', 'released', 'expired', 'all'),
         ),
         query('all', 'the same as status=all', FLAG),
+        query(
+          'sort',
+          'sort current allocations by this field instead of by address; prefix it with - for descending order',
+          oneOf(...ordersOf(ALLOCATION_SORT_FIELDS)),
+        ),
       ],
       responses: { 200: NetworkAllocationList },
       lines: NetworkAllocation,

@@ -4,6 +4,9 @@ export const ADDRESS_SORT_FIELDS = ['ip', 'state', 'vm', 'hostname', 'mac', 'hos
 /** The fields that VMs can be sorted by. */
 export const VM_SORT_FIELDS = ['name', 'host'] as const;
 
+/** The fields that allocations can be sorted by, instead of by address. */
+export const ALLOCATION_SORT_FIELDS = ['name', 'mac', 'host', 'age', 'expires_at'] as const;
+
 /** The states that an address can have. */
 export const ADDRESS_STATES = ['free', 'allocated', 'cooling', 'reserved', 'excluded'] as const;
 

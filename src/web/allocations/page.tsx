@@ -48,6 +48,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'ip',
     title: 'Address',
+    canSort: 'ascending',
     value: formatAllocation,
     cell: (allocation) => (
       <>
@@ -66,6 +67,8 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'vm_id',
     title: 'Name',
+    canSort: true,
+    sortKey: 'name',
     value: ({ vm_id }) => vm_id,
     cell: (allocation) => (
       <>
@@ -77,7 +80,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   },
   { name: 'nic', value: ({ nic }) => nic },
   { name: 'hostname', value: ({ hostname }) => hostname },
-  { name: 'mac', title: 'MAC', value: ({ mac }) => mac, look: 'wide address whole' },
+  { name: 'mac', title: 'MAC', canSort: true, value: ({ mac }) => mac, look: 'wide address whole' },
   {
     name: 'network',
     title: 'Network',
@@ -97,6 +100,8 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'allocated_at',
     title: 'Age',
+    canSort: true,
+    sortKey: 'age',
     value: ({ allocated_at }) => allocated_at,
     cell: ({ allocated_at }) => <Age since={allocated_at} />,
     look: 'medium whole',
@@ -104,6 +109,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'expires_at',
     title: 'Lease ends',
+    canSort: true,
     isNeededFor: ({ expires_at }) => expires_at !== null,
     value: ({ expires_at }) => expires_at,
     cell: ({ expires_at }) => expires_at !== null && <LocalTime at={expires_at} />,
@@ -122,6 +128,7 @@ const COLUMNS: readonly TableColumn<NetworkAllocation>[] = [
   {
     name: 'host',
     title: 'Hypervisor',
+    canSort: true,
     isNeededFor: ({ host }) => host !== undefined,
     value: ({ host }) => host,
     cell: ({ host, migrating_to }) => <HostLink host={host} target={migrating_to} />,
@@ -136,7 +143,9 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
   const text = route.query.get('text')?.trim() ?? '';
   const vrf = route.query.get('vrf');
   const canAllocate = can('allocate');
-  const search = new URLSearchParams(searchQuery(filtersIn(route.query, FILTERS))).toString();
+  const order = route.query.get('sort') ?? 'ip';
+  const sorting = order === 'ip' ? undefined : { sort: order }; // without `sort`, the API lists by address
+  const search = new URLSearchParams({ ...searchQuery(filtersIn(route.query, FILTERS)), ...sorting }).toString();
 
   return (
     <>
@@ -147,7 +156,11 @@ export function AllocationsPage({ client, live, route, can }: PageProps) {
         live={live}
         columns={COLUMNS}
         filters={FILTERS}
-        load={({ filters, cursor, limit }) => client.allocations.page(searchQuery(filters), { cursor, limit })}
+        defaultSort="ip"
+        isSlow={sorting !== undefined}
+        load={({ filters, cursor, limit }) =>
+          client.allocations.page(searchQuery(filters), { cursor, limit, ...sorting })
+        }
         keyOf={({ id }) => id}
         concerns={({ type }) => type.startsWith('ip_')}
         path={`/api/v1/allocations${search && `?${search}`}`}

@@ -11,6 +11,8 @@ import type {
   AllocationOutcome,
   Allocations,
 } from '../../../core/allocations/allocations.ts';
+import { type AllocationSort, sortAllocations } from '../../../core/allocations/allocation-order.ts';
+import { formatSortKey, parseSortKey } from '../../../core/engine/queries/sorted-list.ts';
 import { limitedTtl } from '../../../core/allocations/allocation-request.ts';
 import { cooldownOf } from '../../../core/engine/commit/dry-run.ts';
 import { withIndex } from '../../../core/allocations/request-parts.ts';
@@ -110,6 +112,21 @@ export function allocationHandlers(
     }
   }
 
+  function listedBodyOf(scope: Scope, located: LocatedAllocation): Entry['body'] {
+    if (scope.join) return viewForJoining.allocation(located);
+    const vmid = services.vmDirectory.vmidOf(located);
+    return vmid === undefined ? view.allocation(located) : { ...view.allocation(located), proxmox_vmid: vmid };
+  }
+
+  /** Current allocations in the order of a field. */
+  async function* sortedEntries(scope: Scope, query: ListQuery, sort: AllocationSort): AsyncGenerator<Entry[]> {
+    const filter = filterOf(query);
+    const page = { after: parseCursor(query.cursor, parseSortKey), limit: query.limit };
+    for await (const slice of sortAllocations(() => listing.list(scope, filter), sort, page)) {
+      yield slice.map(({ key, entry }) => ({ body: listedBodyOf(scope, entry), position: formatSortKey(key) }));
+    }
+  }
+
   /** Current allocations by address, followed by past ones, newest first. */
   async function* entries(
     scope: Scope,
@@ -117,15 +134,9 @@ export function allocationHandlers(
     cursor: Position | undefined,
     statuses: ReadonlySet<string>,
   ): AsyncGenerator<Entry[]> {
-    const { allocation } = scope.join ? viewForJoining : view;
-    const bodyOf = (located: LocatedAllocation) => {
-      const vmid = scope.join ? undefined : services.vmDirectory.vmidOf(located);
-      return vmid === undefined ? allocation(located) : { ...allocation(located), proxmox_vmid: vmid };
-    };
-
     if (statuses.has('allocated') && cursor?.record === undefined) {
       for await (const slice of listing.list(scope, { ...filter, after: cursor?.allocation })) {
-        yield slice.map((located) => ({ body: bodyOf(located), position: formatListPosition(located) }));
+        yield slice.map((located) => ({ body: listedBodyOf(scope, located), position: formatListPosition(located) }));
       }
     }
 
@@ -198,9 +209,16 @@ export function allocationHandlers(
 
     'GET /api/v1/allocations': async (ctx, { query }) => {
       const scope = scopeOf(ctx);
-      const cursor = parseCursor(query.cursor, (text) => parsePosition(text, (id) => callerIds.read(scope, id)));
-      if ([...statusesOf(query)].join() !== 'allocated') refuseJoinSecret(scope, 'read the history');
-      const found = entries(scope, filterOf(query), cursor, statusesOf(query));
+      const statuses = statusesOf(query);
+      if ([...statuses].join() !== 'allocated') {
+        refuseJoinSecret(scope, 'read the history');
+        if (query.sort) throw invalid('sort', 'past allocations cannot be sorted; leave out sort, or status and all');
+      }
+
+      const readPosition = (text: string) => parsePosition(text, (id) => callerIds.read(scope, id));
+      const found = query.sort
+        ? sortedEntries(scope, query, query.sort)
+        : entries(scope, filterOf(query), parseCursor(query.cursor, readPosition), statuses);
       const selection = pageRequestOf(ctx, query.limit);
       await respondList(
         ctx,
