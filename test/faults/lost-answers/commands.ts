@@ -188,7 +188,7 @@ const ADDRESSES: readonly CommandCase[] = [
   {
     given: [...DUAL, 'allocate web2 --host hv1'],
     files: { live: 'web2\n' },
-    line: 'reconcile --live @live --host hv1 --grace 0 --force --apply',
+    line: 'reconcile --live @live --host hv1 --force --apply',
   },
   { given: DUAL, line: 'exemption add web1' },
   { given: [...DUAL, 'exemption add web1'], line: 'exemption delete web1' },
@@ -307,7 +307,7 @@ const CLOUDS: readonly CommandCase[] = [
     'network add 10.1.3.0/24 --account onprem:fake-1 --region region-1',
     'network carve 10.1.4.0/22 --length 26 --name app',
   ].map((words) => ({
-    given: [PROVIDER],
+    given: [PROVIDER, 'network add 10.1.4.0/22 --container --account onprem:fake-1 --region region-1'],
     prepare: syncedSubnet,
     line: `${words} --realize --provider lab --apply`,
   })),
