@@ -30,7 +30,7 @@ describe('the allocations in the console', () => {
       ['Name', /s-10/],
       ['Address', /s-9/],
     ] as const) {
-      await page.getByRole('columnheader').getByText(title, { exact: true }).click();
+      await page.locator('thead').getByRole('button', { name: title, exact: true }).click();
       await rows.first().filter({ hasText: first }).waitFor();
     }
     assert.deepEqual(problems, []);
