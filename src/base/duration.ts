@@ -21,7 +21,7 @@ const ABBREVIATIONS = { day: 'days', hour: 'h', minute: 'min', second: 's' } as 
 
 const NUMBER = String.raw`(\d{1,12}(?:\.\d*)?|\.\d+)`;
 const BARE = new RegExp(`^${NUMBER}$`);
-const PART = new RegExp(String.raw`${NUMBER}\s*([a-z]+)\s*`, 'giy');
+const PART = String.raw`${NUMBER}\s*([a-z]+)\s*`;
 
 export const DURATION_RULE = 'must be a number of seconds, or a duration such as 90m, 12h, or 7d';
 
@@ -36,7 +36,7 @@ export function parseDuration(text: string, bareUnit = 1): number | undefined {
 
   let seconds = 0;
   let length = 0;
-  for (const [part, count, word = ''] of trimmed.matchAll(PART)) {
+  for (const [part, count, word = ''] of trimmed.matchAll(new RegExp(PART, 'giy'))) {
     const unit = WRITTEN.find((name) => `${name}s`.startsWith(word.toLowerCase()));
     // Other programs read M as a month, and a lease that ends after a minute instead would free a VM's address.
     if (unit === undefined || word === 'M') return undefined;
