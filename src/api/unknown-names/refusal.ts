@@ -52,8 +52,9 @@ export function unknownName(id: string, operation: Operation, unknown: UnknownNa
   }
 
   // A mere suggestion of `ttl` would turn a number of hours into as many seconds.
-  if (name === 'ttl_hours' && known.all.includes('ttl'))
+  if (name === 'ttl_hours' && known.all.includes('ttl')) {
     return refusal('is unknown in this call: send ttl, in seconds');
+  }
 
   const near = nearest(name, known, present);
   if (near !== undefined) return misspelled(path, near);
