@@ -107,10 +107,16 @@ describe('the previous release and the current code', { skip: missingProgram(pre
   it("the previous release's server gets a current agent's static addresses, and understands its problems", async (t) => {
     await withServer(previousRelease(), ['--memory'], async ({ url }) => {
       const client = new Client({ server: url });
-      await client.networks.add({ name: 'lan', cidr: '10.9.0.0/24', unique_mac: true, strategy: 'lowest' });
+      await client.networks.add({
+        name: 'lan',
+        cidr: '10.9.0.0/24',
+        gateway: 'first',
+        unique_mac: true,
+        strategy: 'lowest',
+      });
       const host = await new Hypervisor(t, 'pve1', url).start(); // it has no dnsmasq, which is a problem
-      const guest = { vm_id: 'web', vmid: '100', kind: 'qemu', name: 'web', host: 'pve1' } as const;
-      const addresses = [{ vrf: 'default', ip: '10.9.0.2' }];
+      const guest = { vm_id: 'web', vmid: '100', kind: 'VM', name: 'web', host: 'pve1' } as const;
+      const addresses = [{ vrf: 'default', ip: '10.9.0.2', mac: '52:54:00:00:00:01' }];
       host.agent.reporter.setInventory([{ ...guest, addresses, problem: 'It fails', problem_kind: 'unserved' }]);
       host.agent.reporter.setDefined(['db']);
       await host.agent.reporter.report();

@@ -233,7 +233,7 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it("vm-run.sh refuses the former name of a variable, unless its successor is set", async () => {
+  it('vm-run.sh refuses the former name of a variable, unless its successor is set', async () => {
     await assertRefused('IPPOOL_NETWORK=shared vm-run.sh run a -- true', 2, /rename it to IPPOOL_VM_NETWORK/);
     await assertRefused('IPPOOL_HYPERVISOR= IPPOOL_HOST=h1 vm-run.sh reap', 2, /rename it to IPPOOL_HYPERVISOR/);
 
