@@ -22,7 +22,8 @@ const ORIGINS = [
     version: '1.2.0',
     folder: () => folderOf('previous'),
     keepsAgentsRunning: true,
-    complaints: /^Agent: it still runs another release.*\nsystemd: .*ippool-dnsmasq@.service is outdated$/,
+    complaints:
+      /^Hooks: .*outdated.*\nAgent: it still runs another release.*\nsystemd: .*ippool-dnsmasq@.service is outdated$/,
   },
   // Only the files of this release meet the current code, because its agents are stopped first.
   {
@@ -103,19 +104,18 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
 
     it('setup names a copy of the hook from 0.1.0, and leaves the running agent alone until it is gone', async () => {
       const [, hv2] = site.hosts;
+      await site.serve();
       const copy = '/etc/libvirt/hooks/qemu.d/mine';
-      const pid = () => hv2.run('systemctl show --property MainPID ippool-agent');
+      const complaintsNow = async () => (await brokenLinks(hv2)).join('\n');
       await hv2.run(`sed 's/X-Hook-Version/X-Other/' /etc/libvirt/hooks/qemu.d/ippool > ${copy}; chmod +x ${copy}`);
-      const earlier = await pid();
       await hv2.install();
 
       assert.match(await hv2.run('ippool setup upgrade 2>&1'), /mine is a hook of ippool 0\.1\.0.*not restarted/s);
       assert.match(await hv2.run('! ippool setup libvirt 2>&1'), /mine is a hook of ippool 0\.1\.0/);
-      assert.match((await brokenLinks(hv2)).join('\n'), /mine is outdated, so the agent refuses every start/);
-      assert.equal(await pid(), earlier);
+      assert.match(await complaintsNow(), /mine is outdated, so the agent refuses.*still runs another release/s);
 
       await hv2.run(`rm ${copy}; ippool setup upgrade`);
-      assert.notEqual(await pid(), earlier);
+      assert.doesNotMatch(await complaintsNow(), /Hooks:|another release/);
     });
 
     it('setup upgrade limits who may query dnsmasq, without restarting it, and setup libvirt has done so too', async () => {
