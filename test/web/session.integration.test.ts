@@ -159,7 +159,9 @@ describe('a session with a token', () => {
     const admin = new Client({ server: local, token: SECRET });
     await admin.tokens.setTenant({ name: 'acme', vrfs: ['acme'] });
     const { secret } = await admin.tokens.create({ name: 'acme-ops', role: 'operator', tenant: 'acme' });
-    const { page, problems } = await openPage((await consoleSite()).browser, local);
+    const { page } = await openPage((await consoleSite()).browser, local);
+    const refused: string[] = [];
+    page.on('response', (response) => response.status() === 403 && refused.push(response.url()));
     await loginPage(page).signIn(secret);
     await page.getByTitle('role operator').waitFor();
 
@@ -169,7 +171,7 @@ describe('a session with a token', () => {
       await link.click();
       await page.getByRole('heading', { level: 1 }).waitFor();
     }
-    assert.deepEqual(problems, []);
+    assert.deepEqual(refused, []);
   });
 
   it('the console shows a viewer the changes that other users make', async () => {

@@ -7,6 +7,7 @@ import { Panel } from '../overview/panels.tsx';
 import type { PageProps } from '../page.ts';
 import { consoleUrlOf } from '../root.ts';
 import { linkTo } from '../route.ts';
+import { useSession } from '../store.ts';
 import { CopyableCommand, FirstCall } from './first-call.tsx';
 
 /** The polling interval for the list of hosts, in milliseconds. */
@@ -126,5 +127,7 @@ function HypervisorSetup({ client, cidr }: { readonly client: Client; readonly c
 /** Polls until a host has registered, because the stream of changes does not report the registration of an agent. */
 function useFirstHost(client: Client): Host | undefined {
   const pollMs = (hosts: Host[] | undefined) => (hosts?.length === 0 ? POLL_MS : undefined);
-  return useLoaded(undefined, () => client.hosts.list(), [client], undefined, pollMs).value?.[0];
+  const { is_limited } = useSession();
+  const load = async () => (is_limited ? [] : client.hosts.list());
+  return useLoaded(undefined, load, [client], undefined, pollMs).value?.[0];
 }
