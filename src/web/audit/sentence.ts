@@ -1,7 +1,7 @@
 import { auditText } from '../../api/wording/audit-text.ts';
 import { fieldWordsOf } from '../../api/wording/field-labels.ts';
 import type { AuditEntry } from '../../client/client.ts';
-import { wordsOf } from '../network/differences.ts';
+import { settingWordsOf } from '../network/differences.ts';
 
 type Facts = Readonly<Record<string, unknown>>;
 
@@ -33,7 +33,7 @@ function changesText(details: Facts): string {
   if (!before) return (changed ?? []).map((name) => changeText(name, undefined, next[name])).join('; ');
   const old = flat(before);
   const names = Object.keys({ ...old, ...('meta' in before && (details.meta as Facts | undefined)) }).filter(
-    (name) => !INTERNAL.has(name) && wordsOf(old[name]) !== wordsOf(next[name]),
+    (name) => !INTERNAL.has(name) && settingWordsOf(old[name]) !== settingWordsOf(next[name]),
   );
   return names.map((name) => changeText(name, old[name], next[name])).join('; ');
 }
@@ -43,8 +43,8 @@ function flat({ meta, ...facts }: Facts): Facts {
 }
 
 function changeText(name: string, before: unknown, after: unknown): string {
-  const old = shortened(wordsOf(before));
-  const next = shortened(wordsOf(after));
+  const old = shortened(settingWordsOf(before));
+  const next = shortened(settingWordsOf(after));
   if (name === 'migrating_to') return next === '' ? `migration to ${old} ended` : `migration to ${next} began`;
   if (name === 'missing_since') return next === '' ? 'VM found again' : 'VM not found';
   const words = name === 'expires_at' ? 'expiry' : fieldWordsOf(name);

@@ -57,27 +57,27 @@ function flat({ meta, ...facts }: Facts): Facts {
 
 /** A setting as text; `none` if it is not set. */
 export function formatSetting(value: unknown): string {
-  return wordsOf(value) || 'none';
+  return settingWordsOf(value) || 'none';
 }
 
 /** Returns a value as the console's pages and forms show it, or an empty text if it is not set. */
-export function wordsOf(value: unknown): string {
+export function settingWordsOf(value: unknown): string {
   if (value === undefined || value === null) return '';
   if (typeof value === 'string') return value;
   if (typeof value === 'boolean') return value ? 'yes' : 'no';
   if (typeof value !== 'object') return JSON.stringify(value);
   if (Array.isArray(value)) return value.map(itemWordsOf).join(', ');
   return Object.entries(value)
-    .map(([key, each]) => `${key}=${wordsOf(each)}`)
+    .map(([key, each]) => `${key}=${settingWordsOf(each)}`)
     .join(', ');
 }
 
 /** Words one item of a list, such as a route or a pool. */
 function itemWordsOf(item: unknown): string {
-  if (typeof item !== 'object' || item === null || Array.isArray(item)) return wordsOf(item);
+  if (typeof item !== 'object' || item === null || Array.isArray(item)) return settingWordsOf(item);
   const { to, via, name, ...facts } = item as Facts;
-  if (to !== undefined) return `${wordsOf(to)} via ${wordsOf(via)}`;
+  if (to !== undefined) return `${settingWordsOf(to)} via ${settingWordsOf(via)}`;
 
-  const details = Object.entries(facts).map(([key, each]) => `${fieldWordsOf(key)} ${wordsOf(each)}`);
-  return `${wordsOf(name)} (${details.join(', ')})`.trim();
+  const details = Object.entries(facts).map(([key, each]) => `${fieldWordsOf(key)} ${settingWordsOf(each)}`);
+  return `${settingWordsOf(name)} (${details.join(', ')})`.trim();
 }

@@ -10,7 +10,7 @@ export interface AffectedNetwork {
 }
 
 /** The move of a network to another VRF. */
-export type Move = NetworksReshaped & { readonly to_vrf: string };
+export type NetworkMoved = NetworksReshaped & { readonly to_vrf: string };
 
 const NONE: readonly AffectedNetwork[] = [];
 
@@ -19,7 +19,7 @@ export function isReshape(event: { readonly type: string }): event is NetworksRe
   return event.type === 'networks_reshaped';
 }
 
-export function isMove(event: { readonly type: string }): event is Move {
+export function isMove(event: { readonly type: string }): event is NetworkMoved {
   return isReshape(event) && event.to_vrf !== undefined;
 }
 

@@ -1,6 +1,6 @@
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { IpAllocated, IpReleased } from '../../../core/pool/events/events.ts';
-import type { Move } from '../../../core/pool/events/reshape-event.ts';
+import type { NetworkMoved } from '../../../core/pool/events/reshape-event.ts';
 import { sharesAddress } from './past-filter.ts';
 import { type Current, currentTenure, type Tenure, tenureOf } from './tenure.ts';
 
@@ -20,7 +20,7 @@ export interface TenureWalkOptions {
   /** Whether to include the time that an allocation spent in other VRFs before its network moved to `vrf`. */
   readonly followsMoves: boolean;
   /** Whether the caller may see the events of a network in the VRF that a move takes it from. */
-  readonly canSeeSource: (move: Move) => boolean;
+  readonly canSeeSource: (move: NetworkMoved) => boolean;
 }
 
 /**
@@ -37,7 +37,7 @@ export class TenureWalk {
   /** By VRF and first address. */
   readonly #pending = new Map<string, Pending>();
   /** The moves so far, newest first. */
-  readonly #moves: Move[] = [];
+  readonly #moves: NetworkMoved[] = [];
   #hasFollowed = false;
 
   constructor(current: Iterable<Current>, options: TenureWalkOptions) {
@@ -72,7 +72,7 @@ export class TenureWalk {
     return this.#wanted({ ...pending, tenure: release ? tenureOf(began, release) : startedBy(began, tenure) });
   }
 
-  moved(move: Move): Tenure[] {
+  moved(move: NetworkMoved): Tenure[] {
     const { vrf, followsMoves, canSeeSource } = this.#options;
     this.#moves.push(move);
     const arrived = [...this.#pending.values()].filter(
@@ -117,21 +117,21 @@ function isStartOf({ tenure, release }: Pending, { at, allocated_at = at, vm_id 
   return release !== undefined || (tenure.vm_id === vm_id && tenure.from <= allocated_at);
 }
 
-function isMoved(tenure: Tenure, { cidr }: Move): boolean {
+function isMoved(tenure: Tenure, { cidr }: NetworkMoved): boolean {
   return sharesAddress(tenure, { cidr });
 }
 
 /** Whether a tenure had already expired at the time of a move. Its release may have been recorded only after the move. */
-function hasEnded({ until = Infinity, reason }: Tenure, { at }: Move): boolean {
+function hasEnded({ until = Infinity, reason }: Tenure, { at }: NetworkMoved): boolean {
   return reason === 'expired' && until <= at;
 }
 
-function startedBy({ at, actor }: IpAllocated | Move, tenure: Tenure): Tenure {
+function startedBy({ at, actor }: IpAllocated | NetworkMoved, tenure: Tenure): Tenure {
   return { ...tenure, from: at, allocated_by: actor };
 }
 
 /** Returns the part of a tenure that lies before a move of its network. */
-function endedBy(move: Move, tenure: Tenure): Tenure {
+function endedBy(move: NetworkMoved, tenure: Tenure): Tenure {
   const before = { ...tenure, network: move.network, vrf: move.vrf ?? DEFAULT_VRF };
   return hasEnded(tenure, move) ? before : { ...before, until: move.at, reason: 'moved', released_by: move.actor };
 }
