@@ -176,7 +176,10 @@ export class Suspects {
     const { visibility, finder, realms } = this.#options;
     let unread = MAX_READ;
     let room = FEW;
-    for (const network of visibility.ordered(this.#scope).filter(({ cidr }) => cidr.family === 6)) {
+    for (const network of visibility.ordered(this.#scope)) {
+      yield undefined;
+      if (network.cidr.family !== 6) continue;
+
       for (const { vm_id: vmId, attributes } of network.allocations()) {
         const all =
           vmId === '' || attributes.mac === undefined ? [] : finder.visible(this.#scope, { vmId, vrf: network.vrf });
