@@ -18,6 +18,8 @@ const READS = [
   '/allocations?label=none',
   '/allocations?tier=none',
   '/vms?host=none',
+  '/vms?name=none',
+  '/vms/vm-3999/why',
   '/search?q=none',
   '/search?q=vm-3999',
   '/audit?tier=none',

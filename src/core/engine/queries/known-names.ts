@@ -1,5 +1,7 @@
 // Matches an allocation against names that ippool does not store literally: its full DNS names, and its VM's name in a hypervisor.
+import type { Steps } from '../../../base/collections/steps.ts';
 import { canonicalHost, DnsDomains, dnsName, isLabel, nearestHostName } from '../../../base/net/host-name.ts';
+import { GLANCE } from '../../../base/timing/time-slicer.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { isSameHost } from '../../pool/owner/normalize.ts';
@@ -16,16 +18,19 @@ export function isKnownAs({ network, allocation }: LocatedAllocation, text: stri
 }
 
 /** Returns the names to look up. Every allocation of these networks for which {@link isKnownAs} accepts the text stores one of them. */
-export function storedNamesFor(text: string, networks: readonly Network[]): string[] {
+export function* storedNamesFor(text: string, networks: readonly Network[]): Steps<string[]> {
   const readings = [text, nearestHostName(text) ?? text].map(canonicalHost);
   const shortened = readings.flatMap((name) =>
     name.split('.').map((_, index, labels) => labels.slice(0, index + 1).join('.')),
   );
 
-  const domains = new Set(networks.map(({ settings }) => settings.meta?.domain));
-  const qualified = [...domains].flatMap((domain) =>
-    domain === undefined ? [] : canonicalHost(`${canonicalHost(text)}.${domain}`),
-  );
+  const domains = new Set<string>();
+  for (const { settings } of networks) {
+    if (settings.meta?.domain !== undefined) domains.add(settings.meta.domain);
+    yield GLANCE;
+  }
+
+  const qualified = [...domains].map((domain) => canonicalHost(`${canonicalHost(text)}.${domain}`));
   return [...new Set([...shortened, ...qualified])];
 }
 

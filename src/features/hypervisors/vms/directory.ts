@@ -215,7 +215,8 @@ export class VmDirectory {
   async *#matching(scope: Scope, { name, ...filter }: VmFilter): AsyncGenerator<Match[]> {
     const { vrf, host, hostname, search } = filter;
     const named = await this.#namedNetwork(scope, filter);
-    const names = name === undefined ? undefined : storedNamesFor(name, this.#visibility.ordered(scope, vrf));
+    const lookup = name === undefined ? undefined : storedNamesFor(name, this.#visibility.ordered(scope, vrf));
+    const names = lookup && (await new TimeSlicer(scope.isAbandoned).run(lookup));
 
     const matches = ({ network, allocation }: LocatedAllocation) =>
       isAt({ network, allocation }, named, host) &&
