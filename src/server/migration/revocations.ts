@@ -1,6 +1,7 @@
 // A restore would make every secret valid again that was withdrawn after the backup. This file takes those withdrawals from the data that
 // the restore replaces. Only its history proves one: a token may also be missing there because that data is older than the backup.
 import { existsSync } from 'node:fs';
+import { PoolError } from '../../base/errors.ts';
 import { hasLastingAdmin, isLastingAdmin } from '../../core/access/decide.ts';
 import type { AccessEvent, TokenAdded } from '../../core/access/events.ts';
 import { AccessReducer } from '../../core/access/reducer.ts';
@@ -35,15 +36,18 @@ const UNKNOWN =
  * Applies the later revocations, rotations, and sign-outs of the replaced data to the state of a backup. Token IDs are random, so the data
  * of another site changes nothing.
  *
- * @param source the replaced data, or its folder, which is not locked and stays as it is; undefined if the user has named none
+ * @param source the replaced data, or its folder, which is not locked and stays as it is
+ * @param named what a later backup knows, if the user has named one
  */
 export async function keepRevocations(
   backup: LoadedBackup,
   source?: ReplacedAccess | string,
+  named?: ReplacedAccess,
 ): Promise<KeptRevocations> {
   const tokens = tokensIn(backup.reducers);
-  const replaced =
+  const found =
     typeof source === 'string' ? await accessInFolder(source, backup.reducers).catch(() => undefined) : source;
+  const replaced = found && named ? combined(found, named) : (found ?? named);
   if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [source === undefined ? UNKNOWN : UNREADABLE] };
 
   const hadAdmin = hasLastingAdmin(tokens);
@@ -73,6 +77,35 @@ export async function accessInCopy({ file, reducers }: LoadedBackup): Promise<Re
     },
   });
   return { tokens: tokensIn(reducers), withdrawals };
+}
+
+/**
+ * Refuses a backup that cannot know what was revoked after the restored one, because the user would trust it in vain.
+ *
+ * @throws PoolError `usage`
+ */
+export function requireLater({ head, counts }: LoadedBackup, restored: LoadedBackup): void {
+  const refusal = (text: string) =>
+    new PoolError('usage', `Nothing was restored: the backup in --revocations-from ${text}`, {
+      field: '--revocations-from',
+    });
+
+  if (Date.parse(head.created) < Date.parse(restored.head.created)) {
+    throw refusal('is older than the one to restore. Name a backup of the current data');
+  }
+  if (counts.history === 0) {
+    throw refusal('has no history, and so no revocations. Make one without --without-history');
+  }
+}
+
+/** Either copy may be the newer one, and may have lost early history. The tokens are those of the copy with the last withdrawal. */
+function combined(a: ReplacedAccess, b: ReplacedAccess): ReplacedAccess {
+  const lastOf = ({ withdrawals }: ReplacedAccess) => withdrawals.at(-1)?.at ?? 0;
+  const [older, newer] = lastOf(a) > lastOf(b) ? [b, a] : [a, b];
+  const keyOf = ({ type, at, name }: AccessEvent) => `${type} ${at} ${name}`;
+  const known = new Set(newer.withdrawals.map(keyOf));
+  const missing = older.withdrawals.filter((event) => !known.has(keyOf(event)));
+  return { tokens: newer.tokens, withdrawals: [...missing, ...newer.withdrawals].sort((x, y) => x.at - y.at) };
 }
 
 async function accessInFolder(dir: string, registry: Reducers): Promise<ReplacedAccess> {

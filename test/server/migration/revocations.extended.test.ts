@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -106,6 +106,49 @@ describe('restore --replace', () => {
     const output = await run('restore', file, '--db', informed.dir, '--revocations-from', `${file}.later`);
     assert.match(output, /stay revoked: leaver/);
     assert.deepEqual(await informed.statuses(...secrets), [200, 401]);
+  });
+
+  it('a restore keeps the revocations of both the replaced data and a later backup', async (t) => {
+    const { folder, run, file } = folders(t);
+    const [site, stale] = ['site', 'stale'].map(folder);
+    await site.init();
+    const secrets = [
+      await site.create('root', 'admin'),
+      await site.create('a', 'admin'),
+      await site.create('b', 'admin'),
+    ];
+    await site.backUp();
+    secrets.push(await site.rotate('root'));
+    await site.revoke('a');
+    await run('backup', `${file}.later`, '--db', site.dir);
+    cpSync(site.dir, stale.dir, { recursive: true });
+    await site.revoke('b');
+    secrets.push(await site.rotate('root'));
+    await run('backup', `${file}.latest`, '--db', site.dir);
+
+    for (const [{ dir, statuses }, later] of [
+      [site, `${file}.later`],
+      [stale, `${file}.latest`],
+    ] as const) {
+      await run('restore', file, '--db', dir, '--replace', '--revocations-from', later);
+      assert.deepEqual(await statuses(...secrets), [401, 401, 401, 401, 200], dir);
+    }
+  });
+
+  it('a restore refuses to take revocations from a backup that cannot have them', async (t) => {
+    const { folder, run, file } = folders(t);
+    const [site, target] = ['site', 'target'].map(folder);
+    await site.init();
+    await run('backup', `${file}.earlier`, '--db', site.dir);
+    await site.create('root', 'admin');
+    await site.backUp();
+    await run('backup', `${file}.bare`, '--db', site.dir, '--without-history');
+
+    for (const [name, reason] of Object.entries({ earlier: /is older than/, bare: /has no history/ })) {
+      const { stderr } = await ippool(['restore', file, '--db', target.dir, '--revocations-from', `${file}.${name}`]);
+      assert.match(stderr.replaceAll(/\s+/g, ' '), reason);
+      assert.equal(existsSync(target.dir), false);
+    }
   });
 
   it('a restore over unreadable data succeeds, and says that revoked tokens work again', async (t) => {

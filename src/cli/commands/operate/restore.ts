@@ -81,7 +81,7 @@ export const restore: Command = {
       { emptyReducers, withClusterState, withNewMember },
       { disarm, loadBackup, restoreCluster, restoreFolder },
       { waitAfterRestore },
-      { accessInCopy, keepRevocations },
+      { accessInCopy, keepRevocations, requireLater },
       { withFile },
     ] = await Promise.all([
       import('../../../server/wiring/offline.ts'),
@@ -97,22 +97,25 @@ export const restore: Command = {
       throw new PoolError('usage', text, { field: '--replace' });
     }
 
-    const readAccess = async (file: string, path: string) =>
-      accessInCopy(await loadBackup(path, emptyReducers(), file));
-    const laterBackup = input.text('revocations-from');
-    const newer = laterBackup === undefined ? undefined : await withFile(laterBackup, readAccess);
-
     return withFile(named, async (file, path) => {
       if (place?.kind === 'folder') await refuseNodeFolder(place.value, file === path ? file : 'FILE');
       const loaded = await loadBackup(path, emptyReducers(), file);
       const { head, counts, summary } = loaded;
 
+      const readAccess = async (name: string, laterPath: string) => {
+        const copy = await loadBackup(laterPath, emptyReducers(), name);
+        requireLater(copy, loaded);
+        return accessInCopy(copy);
+      };
+      const laterBackup = input.text('revocations-from');
+      const newer = laterBackup === undefined ? undefined : await withFile(laterBackup, readAccess);
+
       const now = Date.now();
       const keepIn = input.on('replace')
         ? `before-restore-${new Date(now).toISOString().replaceAll(':', '-')}`
         : undefined;
-      const replaced = newer ?? (keepIn && !isDry ? place?.value : undefined);
-      const { later, notes } = await keepRevocations(loaded, replaced);
+      const replaced = keepIn && !isDry ? place?.value : undefined;
+      const { later, notes } = await keepRevocations(loaded, replaced, newer);
       const restoreTo = async (target: DataLocation): Promise<void> => {
         if (target.kind === 'folder') return restoreFolder({ ...loaded, later }, target.value, now, keepIn);
         const config = await databaseConfigOf(context, target);
