@@ -45,9 +45,12 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
   const rows = (schema: string) =>
     site.postgres.sql(`SELECT (SELECT count(*) FROM ${schema}.network)::int AS networks,
       (SELECT count(*) FROM ${schema}.reservation)::int AS reservations, (SELECT count(*) FROM ${schema}.v_address)::int AS allocations`);
+  const history = (schema: string) =>
+    site.postgres.sql(`SELECT at, type, host(ip) AS ip, vm_id FROM ${schema}.history ORDER BY 1, 2, 3, 4`);
+  let past: Awaited<ReturnType<typeof history>>;
   const { remembered, ...counts } = COUNTS;
 
-  it('ippool migrate copies all data to PostgreSQL, and fills the SQL tables of networks, reservations, and allocations', async () => {
+  it('ippool migrate copies all data to PostgreSQL, and fills the SQL tables of networks, reservations, allocations, and history', async () => {
     const { code, stderr, summary } = await there('one');
     assert.equal(code, 0, stderr);
     moved = summary;
@@ -55,6 +58,10 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.deepEqual({ networks, reservations, allocations, remembered: moved.remembered }, { ...counts, remembered });
     assert.deepEqual(await rows('one'), [counts]);
     assert.equal((await there('one')).code, 78, 'it has data');
+
+    past = await history('one');
+    const ofVm = past.filter(({ vm_id }) => vm_id === 'vm-1').map(({ type, ip }) => [type, ip]);
+    assert.deepEqual(ofVm, [['ip_allocated', '172.16.0.2']]);
   });
 
   it('data that ippool migrate moves from PostgreSQL back to a folder is identical to the original data', async () => {
@@ -74,6 +81,7 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.equal(again.code, 0, again.stderr);
     assert.deepEqual(again.summary, moved);
     assert.deepEqual(await rows('two'), [counts]);
+    assert.deepEqual(await history('two'), past);
   });
 
   it('after a migration to PostgreSQL, a node serves the migrated allocations, and refuses to allocate their addresses again', async () => {
@@ -112,10 +120,14 @@ describe('ippool migrate with PostgreSQL', { skip: missingPostgres() || missingE
     assert.ok(Number(allocations) > 0 && Number(allocations) < MANY, String(allocations));
     await assert.rejects(node('half'), /78/);
     assert.equal((await back('half', 'half')).code, 78);
+    // A later interruption would also have left rows of the history.
+    await site.postgres.sql(`SET search_path = half; SET ippool.writes = 'on';
+      SELECT add_month(now()); INSERT INTO history (type) VALUES ('left')`);
     const { code, stderr, summary } = await there('half');
     assert.equal(code, 0, stderr);
     assert.deepEqual(summary, moved);
     assert.deepEqual(await rows('half'), [counts]);
+    assert.deepEqual(await history('half'), past);
   });
 
   it('ippool migrate refuses a command line with two sources, or with PostgreSQL as both source and target', async () => {
