@@ -63,7 +63,10 @@ describe('a node of a cluster, set up by ippool setup server', { skip }, () => {
       assert.match(flat(await failure(hv1, `ippool setup server ${flags}`)), message);
     }
     const plan = flat(await hv1.run('ippool setup server --cluster --dry-run'));
-    assert.match(plan, /as the node hv1.*port 7380.*10\.1\.0\.11:7380.*fit into 8 GiB.*disable --now etcd/);
+    assert.match(
+      plan,
+      /as the node hv1.*port 7380.*10\.1\.0\.11:7380.*4 GiB of compressed history.*disable --now etcd/,
+    );
     assert.equal(await hv1.run(FILES), files);
   });
 

@@ -33,7 +33,7 @@ etcd:
   # insecure: false
   image: quay.io/coreos/etcd:v3.5.33
   initialState: new # `existing` while a member is replaced
-  # The most that the data and the history may take. Keep the volume twice as large, for defragmentation.
+  # etcd's quota, of which the history may take half. Keep the volume twice as large, for defragmentation.
   # quotaGiB: 4
   volume:
     size: 10Gi

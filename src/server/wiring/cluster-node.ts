@@ -124,8 +124,9 @@ export async function clusterParts(given: EtcdNodeOptions): Promise<{ cluster: R
   const { endpoints, config, now } = options;
   const client = new EtcdClient({ endpoints, tls: config.etcdTls, timeoutMs: config.timeLimits.etcdCallMs, now });
   const engine = new EtcdEngine(client, config.etcdPrefix);
-  const cluster = sharedLog(engine, options);
-  return { cluster, node: new EtcdNode(options, cluster) };
+  const cluster = sharedLog(engine, options, () => node.maxHistoryBytes);
+  const node: EtcdNode = new EtcdNode(options, cluster);
+  return { cluster, node };
 }
 
 /** The parts of a cluster node besides its store: the list of all etcd members, and its own member if it runs one. */
@@ -166,6 +167,10 @@ export class EtcdNode {
       probe: clusterProbe(config, thisProcess()),
       settleMs: SETTLE_MS,
     });
+  }
+
+  get maxHistoryBytes(): number {
+    return this.#space.maxHistoryBytes;
   }
 
   get lostQuorum(): LostQuorum | undefined {

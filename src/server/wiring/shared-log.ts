@@ -29,7 +29,7 @@ export interface SharedLogOptions {
 }
 
 /** Creates the store that all nodes share, on the given database engine. */
-export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
+export function sharedLog(engine: Engine, options: SharedLogOptions, maxHistoryBytes?: () => number): LogStore {
   const { config, reducers, searchOrigin, fatal, onBatch, retentionMs, log, now, clock, word } = options;
   return new LogStore({
     engine,
@@ -44,6 +44,7 @@ export function sharedLog(engine: Engine, options: SharedLogOptions): LogStore {
     readsOnly: config.readsOnly,
     timeLimits: config.timeLimits,
     retentionMs,
+    maxHistoryBytes,
     now,
     clock,
     word,

@@ -28,6 +28,8 @@ export const SNAPSHOT_BYTES = 16 * 1024 * 1024;
 const DELAY_MS = 5000;
 /** The maximum age of a segment that has records, however small it is. History can be deleted only after its segment has ended. */
 const SEGMENT_MS = DAY_MS;
+const DELETED_EARLY =
+  "deleted the oldest history before the end of its retention, so that etcd has room for new VMs; to keep more, raise etcd's quota";
 
 export interface CompactorOptions extends LogStoreOptions {
   readonly fence: Fence;
@@ -129,11 +131,11 @@ export class Compactor {
   }
 
   /**
-   * Deletes old snapshots and expired archives. It keeps the last two snapshots and all later archives, because a node may start from
-   * either.
+   * Deletes old snapshots, expired archives, and the oldest archives for which the database has no room. It keeps the last two snapshots
+   * and all later archives, because a node may start from either.
    */
   async #trim(): Promise<void> {
-    const { engine, slowest, retentionMs } = this.#options;
+    const { engine, slowest, retentionMs, maxHistoryBytes, log } = this.#options;
     const view = await engine.view();
     const snapshots = await snapshotsIn(view);
     const needed = snapshots.at(-2)?.number ?? 0;
@@ -144,10 +146,15 @@ export class Compactor {
       await this.#change({ remove: [numbered(SNAPSHOT, number), `${numbered(STATE, number)}/`] });
     }
 
-    for (const document of await view.list(INDEX)) {
+    const archives = await view.list(INDEX);
+    const room = maxHistoryBytes?.() ?? Infinity;
+    let left = archives.reduce((sum, document) => sum + storedBytesOf(document), 0);
+    for (const document of archives) {
       const number = numberAfterPrefix(INDEX, document.name);
-      const isExpired = archiveHeadOf(document).to < slowest() - retentionMs();
-      if (number > needed || !isExpired) return;
+      const { to } = archiveHeadOf(document);
+      const isExpired = to < slowest() - retentionMs();
+      if (number > needed || (!isExpired && left <= room)) return;
+      left -= storedBytesOf(document);
 
       // Delete the segment's start document only now, together with its archive. While the document exists, a delayed write can neither
       // begin this segment again nor append to the previous one. Once it is gone, the `isStored` condition stops a delayed write from
@@ -155,6 +162,7 @@ export class Compactor {
       const names = [INDEX, FILTER, SEGMENT].map((kind) => numbered(kind, number));
       const state = number < needed ? [`${numbered(STATE, number)}/`] : []; // left by a process that was killed
       await this.#change({ remove: [...names, `${numbered(ARCHIVE, number)}/`, ...state] });
+      if (!isExpired) log('warn', { until: new Date(to).toISOString(), max_bytes: room }, DELETED_EARLY);
     }
   }
 
@@ -201,10 +209,11 @@ export class Compactor {
       }
     };
     const written = (chunk: readonly ArchivedUnit[], place: number) => indexer.add(chunk, place);
-    const { chunks } = await this.#writeChunks(segment, `${numbered(ARCHIVE, number)}/`, units(), written);
+    const archive = await this.#writeChunks(segment, `${numbered(ARCHIVE, number)}/`, units(), written);
     const { engine, slowest } = this.#options;
     const { from, to, text } = await indexer.index(slowest(), engine.maxDocumentBytes);
-    const head: ArchiveHead = { since, until, from, to, digest, chunks, bytes };
+    const stored = archive.bytes + Buffer.byteLength(text);
+    const head: ArchiveHead = { since, until, from, to, digest, chunks: archive.chunks, bytes, stored };
     await this.#change({
       when: [isStored, [numbered(INDEX, number), undefined]],
       put: [
@@ -270,4 +279,9 @@ export class Compactor {
       this.#tidyLater(DELAY_MS);
     });
   }
+}
+
+function storedBytesOf(index: Document): number {
+  const { bytes, stored = bytes } = archiveHeadOf(index);
+  return stored;
 }

@@ -31,6 +31,8 @@ export interface ArchiveHead {
   readonly chunks: number;
   /** The total size of the segment's original records, in bytes. */
   readonly bytes: number;
+  /** The size of the compressed chunks and their search index. Absent if a migration, or 1.2.0 or earlier, wrote the archive. */
+  readonly stored?: number;
 }
 
 export type ArchivedUnit = readonly [position: number, events: readonly DomainEvent[]];

@@ -28,6 +28,8 @@ export interface LogStoreOptions {
   readonly timeLimits?: TimeLimits;
   /** Returns how long history is kept, in milliseconds, or Infinity. */
   readonly retentionMs: () => number;
+  /** Returns how many bytes the archives may take before the oldest ones are deleted. Absent if the database has no quota. */
+  readonly maxHistoryBytes?: (() => number) | undefined;
   /** Returns the wall-clock time, in milliseconds since 1970. */
   readonly now: () => number;
   /** A monotonic clock, in milliseconds. */

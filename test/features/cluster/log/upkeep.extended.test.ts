@@ -88,12 +88,39 @@ describe('upkeep of a shared log', () => {
     assert.equal(pool.network('default').count, 4 + LAST.length);
   });
 
-  it('a cluster keeps its history for the retention period, however large it is', async (t) => {
+  it('a cluster whose history outgrows its room deletes only as much of the oldest as it must, and warns', async (t) => {
+    const { shelf, one } = await aged(t, 30 * DAY);
+    await one.close();
+    let room = Infinity;
+    const warnings: string[] = [];
+    const next = await nodeOn(t, shelf, {
+      node: 'next',
+      now: () => NOON,
+      retentionMs: () => 30 * DAY,
+      maxHistoryBytes: () => room,
+      log: (level, _, message) => level === 'warn' && warnings.push(message),
+    });
+    await commitLast(shelf, next);
+    assert.deepEqual(await ownersIn(next), ['old', ...NEW, ...LAST]);
+
+    // The next archive displaces the large one, and no later one.
+    const second = numbered(INDEX, 2);
+    await until('it is archived', () => shelf.documents.has(second));
+    const head = archiveHeadOf(shelf.documents.get(second)!);
+    shelf.change({ put: [[second, JSON.stringify({ ...head, stored: 2 ** 30 })]] });
+    room = 2 ** 30;
+    await commit(shelf, next, allocated('newest', '10.0.0.99', { at: NOON }));
+    await until('the old history is gone', () => warnings.length === 2);
+    assert.deepEqual(await ownersIn(next), [...NEW, ...LAST, 'newest']);
+    assert.match(warnings[0], /raise etcd's quota/);
+  });
+
+  it('a cluster whose database has no quota keeps its history for the retention period, however large it is', async (t) => {
     const { shelf, one } = await aged(t, 30 * DAY);
     const first = numbered(INDEX, 1);
     await until('it is archived', () => shelf.documents.has(first));
     const head = archiveHeadOf(shelf.documents.get(first)!);
-    shelf.change({ put: [[first, JSON.stringify({ ...head, bytes: 2 ** 40 })]] });
+    shelf.change({ put: [[first, JSON.stringify({ ...head, stored: 2 ** 40 })]] });
 
     // One pass deletes a snapshot and then the archives, so a later pass proves that it has ended.
     let next = 10;
