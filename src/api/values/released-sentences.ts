@@ -11,6 +11,8 @@ import type { ProblemDetails } from './problem-details.ts';
 
 const LOSS = /^VM (\S+)(?: \((\S+)\))? has lost the address ([^\s,]+)/;
 const STILL_IN_USE = ', but its guest may still use it';
+const PORT = /^The ports? .* cut off\. /;
+const BINDING = /^(?:Network .* not found in|No network of) the VRF /;
 const STARTING = '. The agent has just started, so the host may still be booting';
 
 /** Decodes a host's problem. An unknown sentence is of the kind `other`. */
@@ -45,5 +47,7 @@ function subjectOf(text: string): ProblemDetails {
   if (vm_id !== undefined) return { kind: second === undefined ? 'vm' : 'second_guest', vm_id };
 
   if (text.startsWith('Further VMs have lost addresses: ')) return { kind: 'further_losses' };
+  if (PORT.test(text)) return { kind: 'port', networks: [] };
+  if (BINDING.test(text)) return { kind: 'binding', networks: [] };
   return { kind: text.startsWith('dnsmasq is not running') ? 'dnsmasq' : 'other' };
 }

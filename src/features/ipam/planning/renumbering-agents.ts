@@ -42,6 +42,9 @@ export function findUnreadyHost(
 export function refuseUnreadyHost(hosts: HostTable, source: Network, target: Network, old: Allocation): void {
   const host = findUnreadyHost(hosts, source, target, old);
   if (host === undefined) return;
-  const text = `Nothing was released: ${old.vm_id} is on ${host}, which does not serve ${target.cidrText} yet. See ippool host show ${shellWord(host)}`;
+  const why = hosts.serves(host, target.id)
+    ? `reports a problem that may affect ${target.cidrText}`
+    : `does not serve ${target.cidrText} yet`;
+  const text = `Nothing was released: ${old.vm_id} is on ${host}, which ${why}. See ippool host show ${shellWord(host)}`;
   throw new PoolError('renumbering_conflict', text, { field: 'vm_ids', vm_id: old.vm_id, host });
 }

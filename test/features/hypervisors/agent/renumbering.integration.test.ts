@@ -67,7 +67,7 @@ describe('the renumbering of a network that agents serve', () => {
     const problems = ['It fails'];
     for (const problem_details of [undefined, [{ kind: 'later' }], [{ kind: 'dnsmasq', networks: ['10.10.0.0/24'] }]]) {
       await hosts.report('hv1', { bindings, problems, problem_details });
-      await assert.rejects(confirm(), { code: 'renumbering_conflict' });
+      await assert.rejects(confirm(), { code: 'renumbering_conflict', message: /a problem that may affect 10\.10\./ });
     }
     await hosts.report('hv1', {
       bindings,

@@ -31,6 +31,11 @@ const SENTENCES = [
     { kind: 'dnsmasq', is_starting: true },
   ],
   ['dnsmasq does not listen on an address in fd00::/64: add one', { kind: 'other', networks: ['fd00::/64'] }],
+  ['The port vnet3 is down, so its guest is cut off. On the host, run: ip link', { kind: 'port', networks: [] }],
+  ['The ports vnet3, vnet4 are down, so their guests are cut off. Stop them', { kind: 'port', networks: [] }],
+  ['Network dmz not found in the VRF default: add it', { kind: 'binding', networks: [] }],
+  ['Network 10.8.0.0/24 not found in the VRF default: add it', { kind: 'binding', networks: ['10.8.0.0/24'] }],
+  ['No network of the VRF lab enforces unique MACs: run ippool network update', { kind: 'binding', networks: [] }],
   ['The disk is full', { kind: 'other' }],
 ] as const;
 
