@@ -15,14 +15,13 @@ export function reducedReport(report: HostReport, { status, details }: ApiError)
   if (status === 413) return without(report, lists.slice(0, 1));
   if (status !== 400) return undefined;
 
-  const older = forPreviousRelease(report);
-  if (JSON.stringify(older).length < JSON.stringify(report).length) return older;
-
   // A list has the names that a hypervisor's users have chosen, so one of its entries may be invalid.
-  return without(
-    report,
-    lists.filter((field) => String(details.field).startsWith(`${field}[`)),
-  );
+  const refused = String(details.field);
+  const invalid = lists.filter((field) => refused.startsWith(`${field}[`));
+  if (invalid.length > 0 && !refused.endsWith('.problem_kind')) return without(report, invalid);
+
+  const older = forPreviousRelease(report);
+  return JSON.stringify(older).length < JSON.stringify(report).length ? older : undefined;
 }
 
 /** Omits the fields that a service or cluster node of 1.2.0 refuses as unknown. */

@@ -35,7 +35,7 @@ describe('reducedReport', () => {
   });
 
   it('an invalid entry costs only its own list', () => {
-    const report = { ...ESSENTIAL, kept };
+    const report = { ...ESSENTIAL, kept, defined: ['web'], problem_details: [] };
     assert.deepEqual(reducedReport({ ...report, missing }, refusal(400, 'missing[0].remedy')), report);
     assert.equal(reducedReport(report, refusal(503)), undefined);
   });
