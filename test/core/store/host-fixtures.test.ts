@@ -238,6 +238,15 @@ describe('stored hosts and their held addresses', () => {
     assert.equal(stored('retention_set').days, 3650);
     assert.deepEqual(stored('host_reported').defined, ['abcdef00-0000-4000-8000-000000000001']);
   });
+  it("the kinds of a host's problems are read correctly from a journal of format 11", async (t) => {
+    const { reducers } = await fromJournal(t, 'fixture-v11-problems');
+    const report = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported');
+    assert.deepEqual(report.problem_details, [
+      { kind: 'dnsmasq', networks: ['10.0.0.0/24'], is_starting: true },
+      { kind: 'lost_address', vm_id: '100', hostname: 'web', ip: '10.0.0.2' },
+    ]);
+    assert.equal(report.inventory[0].problem_kind, 'stopped_copy');
+  });
   it('the list of guests that a Proxmox node has reported is read back from a saved journal', async (t) => {
     const { reducers } = await fromJournal(t, 'fixture-v9-inventory');
     const [guest] = [...reducers.snapshot().events].find(({ type }) => type === 'host_reported').inventory;
