@@ -8,6 +8,15 @@ const DnsZone = Type.Object({
   error: Type.Union([Type.String(), Type.Null()], { description: 'why the zone is not being updated, and the remedy' }),
   failed_names: Type.Integer({ description: 'names that cannot be updated, because of a conflict or a refusal' }),
   problems: Type.Array(Type.String(), { description: 'the cause and the remedy for the first 20 of these names' }),
+  problem_details: Type.Array(
+    Type.Object({
+      name: Type.String(),
+      ip: Type.Optional(
+        Type.String({ description: 'the first address that is left out, if another tenant has the name' }),
+      ),
+    }),
+    { description: 'the subject of each entry of problems, in the same order' },
+  ),
 });
 export type DnsZone = Static<typeof DnsZone>;
 

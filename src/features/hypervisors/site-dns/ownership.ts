@@ -19,8 +19,14 @@ export type Wanted = ReadonlyMap<string, 'A' | 'AAAA' | 'PTR'>;
 export interface ZoneUpdatePlan extends Update {
   /** The records of the name after the update. */
   readonly result: readonly DnsRecord[];
+  readonly problem: NameProblem | undefined;
+}
+
+export interface NameProblem {
   /** Why some wanted records are not added, and the remedy. */
-  readonly problem: string | undefined;
+  readonly text: string;
+  /** The first address that is left out, if the name belongs to another tenant. */
+  readonly ip?: string;
 }
 
 export interface NameState {
@@ -61,10 +67,10 @@ export function planName(
 
   const missing: DnsRecord[] = [];
   const holders = wanted.size > 1 ? holdersOf(wanted, own, tenantAt) : undefined;
-  let excluded: string | undefined;
+  let excluded: NameProblem | undefined;
   for (const [data, type] of wanted) {
     if (existing.some((record) => record.type === type && record.data === data)) continue;
-    if (holders && !holders.includes(tenantAt(data))) excluded ??= takenText(name, holders[0], data);
+    if (holders && !holders.includes(tenantAt(data))) excluded ??= takenProblem(name, holders[0], data);
     else missing.push({ name, type, ttl: TTL, data });
     if (missing.length > MAX_ADDRESSES) break;
   }
@@ -78,12 +84,13 @@ export function planName(
   const added = fitting.flatMap((record): DnsRecord[] => [record, { name, type: 'TXT', ttl, data: markerOf(record) }]);
 
   const crowded = `${name} has more than ${MAX_ADDRESSES} addresses, and the others are left out. Give the VMs different host names`;
+  const text = conflict ?? (!excluded && fitting.length < missing.length ? crowded : undefined);
   const decisive = isApex ? DECISIVE.filter((type) => type !== 'NS') : DECISIVE;
   return {
     prerequisites: (added.length > 0 ? decisive : ['TXT' as const]).flatMap((type) => unchanged(name, type, existing)),
     changes: [...removed.map((record): DnsRecord => ({ ...record, class: 'NONE', ttl: 0 })), ...added],
     result: [...existing.filter((record) => !removed.includes(record)), ...added],
-    problem: conflict ?? excluded ?? (fitting.length < missing.length ? crowded : undefined),
+    problem: text === undefined ? excluded : { text },
   };
 }
 
@@ -108,9 +115,9 @@ function holdersOf(wanted: Wanted, own: readonly DnsRecord[], tenantAt: DnsSite[
   return [tenantAt(first)];
 }
 
-function takenText(name: string, tenant: string | undefined, ip: string): string {
+function takenProblem(name: string, tenant: string | undefined, ip: string): NameProblem {
   const holder = tenant === undefined ? 'a VM without a tenant' : `the tenant ${tenant}`;
-  return `${name} belongs to ${holder}, so ${ip} is left out. Give that address another host name`;
+  return { text: `${name} belongs to ${holder}, so ${ip} is left out. Give that address another host name`, ip };
 }
 
 function conflictOf(name: string, foreign: readonly DnsRecord[], hiddenBy: string | undefined): string | undefined {

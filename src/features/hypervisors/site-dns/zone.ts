@@ -2,7 +2,14 @@ import type { DnsZone } from '../../../api/schemas/dns.ts';
 import { backoffMs } from '../../../base/timing/retry.ts';
 import type { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { DnsRecord } from './message.ts';
-import { type DnsSite, isMarker, planName, withoutDisplaced, type ZoneUpdatePlan } from './ownership.ts';
+import {
+  type DnsSite,
+  isMarker,
+  type NameProblem,
+  planName,
+  withoutDisplaced,
+  type ZoneUpdatePlan,
+} from './ownership.ts';
 import type { DnsServer } from './server.ts';
 
 /** The longest time until the zone is compared again after an error. */
@@ -44,7 +51,7 @@ export class SyncedZone {
   #copy: Map<string, readonly DnsRecord[]> | undefined;
   /** The names to update, each with the time of its change, the oldest first. */
   readonly #pending = new Map<string, number>();
-  readonly #problems = new Map<string, string>();
+  readonly #problems = new Map<string, NameProblem>();
   /**
    * `#rejected` has the names whose prerequisites the server has rejected since the last zone transfer. `#rejectedBefore` has those from
    * the period before that transfer.
@@ -73,10 +80,9 @@ export class SyncedZone {
   }
 
   get status(): DnsZone {
-    const problems: string[] = [];
-    for (const text of this.#problems.values()) {
-      problems.push(text);
-      if (problems.length === MAX_LISTED) break;
+    const listed: (NameProblem & { name: string })[] = [];
+    for (const [name, problem] of this.#problems) {
+      if (listed.push({ name, ...problem }) === MAX_LISTED) break;
     }
 
     const now = this.#options.clock();
@@ -86,7 +92,8 @@ export class SyncedZone {
       lag_seconds: Math.round(now - this.#oldest(now)) / 1000,
       error: this.#error ?? null,
       failed_names: this.#problems.size,
-      problems,
+      problems: listed.map(({ text }) => text),
+      problem_details: listed.map(({ text, ...details }) => details),
     };
   }
 
@@ -200,7 +207,7 @@ export class SyncedZone {
       for (const name of names.keys()) {
         if (names === copy && this.#wanted.has(name)) continue;
         const { changes, problem } = this.#plan(name);
-        if (changes.length > 0 || problem !== this.#problems.get(name)) this.#queue(name);
+        if (changes.length > 0 || problem?.text !== this.#problems.get(name)?.text) this.#queue(name);
         if (slicer.isDue(STEPS)) await slicer.pause();
       }
     }
@@ -245,7 +252,7 @@ export class SyncedZone {
         // The usual cause is an outdated copy. If a new transfer has not helped, report a problem for this name.
         if (!this.#rejectedBefore.has(name)) return false;
       }
-      this.#note(name, code === 'NOERROR' ? problem : refusalText(name, code));
+      this.#note(name, code === 'NOERROR' ? problem : { text: refusalText(name, code) });
       if (code !== 'NOERROR') continue;
       if (result.length > 0) this.#copy?.set(name, result);
       else this.#copy?.delete(name);
@@ -253,10 +260,10 @@ export class SyncedZone {
     return true;
   }
 
-  #note(name: string, problem: string | undefined): void {
-    if (problem === this.#problems.get(name)) return;
+  #note(name: string, problem: NameProblem | undefined): void {
+    if (problem?.text === this.#problems.get(name)?.text) return;
     if (problem === undefined) this.#problems.delete(name);
-    else if (this.#problems.set(name, problem).size <= MAX_LISTED) this.#options.log.warn(problem);
+    else if (this.#problems.set(name, problem).size <= MAX_LISTED) this.#options.log.warn(problem.text);
   }
 
   #plan(name: string): ZoneUpdatePlan {

@@ -4,7 +4,6 @@ import { isMeantToBeShared } from '../../checks/intended-names.ts';
 import { dnsNameOf } from '../../checks/name-hashes.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import { parseAddress } from '../../../base/net/address.ts';
 import { DnsDomains, isInDomain } from '../../../base/net/host-name.ts';
 import type { GuestAddressState } from '../host-state/guests.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
@@ -142,20 +141,15 @@ function renaming({ network, allocation }: LocatedAllocation, alias?: string): s
   return command('allocation edit', network.ipAt(allocation.offset), ...vrfFlagOf(network.vrf), ...flags);
 }
 
-/** Splits a problem of a zone, to find the names and addresses in it. */
-export function wordsOf(text = ''): string[] {
-  return text.split(/[.,:]?(?: |$)/);
-}
-
 /** Checks a name in the site's DNS server. Returns undefined if the name is in none of the zones. */
 function inSiteDns({ scope, ip }: WhySubject, name: string, { active, zones }: SiteDnsStatus): LinkFinding | undefined {
   if (!active) return unknownLink(`Only the node that updates the DNS server knows whether it has ${name}`);
   const [zone] = zones.filter((each) => isInDomain(name, each.zone)).sort((a, b) => b.zone.length - a.zone.length);
   if (!zone) return undefined;
-  const own = zone.problems.find((text) => wordsOf(text).includes(name));
+  const index = zone.problem_details.findIndex((each) => each.name === name);
   // If tenants compete for a name, the problem mentions only the first address that was left out, which may belong to another VM.
-  const isOfOther = wordsOf(own).some((word) => word !== ip && parseAddress(word));
-  const problem = zone.error ?? (isOfOther ? undefined : own);
+  const isOfOther = (zone.problem_details[index]?.ip ?? ip) !== ip;
+  const problem = zone.error ?? (isOfOther ? undefined : zone.problems[index]);
   if (problem !== undefined) {
     return {
       ...brokenBy('site_dns', scope, problem, `ippool cannot update ${name} in the DNS server`),

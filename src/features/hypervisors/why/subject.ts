@@ -17,6 +17,7 @@ export interface SiteDnsStatus {
     readonly error: string | null;
     readonly failed_names: number;
     readonly problems: readonly string[];
+    readonly problem_details: readonly { readonly name: string; readonly ip?: string }[];
   }[];
 }
 

@@ -14,7 +14,6 @@ import { boundNetworksOf } from '../hosts/bindings.ts';
 import { troubledGuestsOf } from '../hosts/guest-problems.ts';
 import { senderOf } from '../hosts/filter/findings.ts';
 import type { VmReference } from '../vms/vm.ts';
-import { wordsOf } from './name.ts';
 import type { ChainsOptions } from './options.ts';
 import { REFUSAL_MS } from './refusals.ts';
 import type { Silences } from './silences.ts';
@@ -115,16 +114,16 @@ export class Suspects {
 
   *#ofSiteDns(): Found {
     const { siteDns, visibility } = this.#options;
-    for (const { zone, error, problems } of siteDns?.()?.zones ?? []) {
+    for (const { zone, error, problem_details: problems } of siteDns?.()?.zones ?? []) {
       if (error === null && problems.length === 0) continue;
-      const words = new Set(problems.flatMap(wordsOf));
+      const names = new Set(problems.map(({ name }) => name));
       const isAffected = ({ network, allocation }: LocatedAllocation) => {
         const name = dnsNameOf(network, allocation);
-        return name !== undefined && (error !== null || words.has(name));
+        return name !== undefined && (error !== null || names.has(name));
       };
       for (const network of visibility.ordered(this.#scope)) {
         if (!isInDomain(network.settings.meta?.domain ?? '', zone)) continue;
-        for (const word of words) if (parseAddress(word)) yield this.#at(network, network.offsetOf(word));
+        for (const { ip } of problems) if (ip !== undefined) yield this.#at(network, network.offsetOf(ip));
         yield* this.#someIn(network, isAffected, error === null ? FEW : 1);
       }
     }

@@ -306,8 +306,9 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     await site.kill('8080.pid');
     await site.serve(FORWARD, { network: '10.88.0.0/20' });
     await eventually(async () => {
-      const [{ problems, ...zone } = assert.fail()] = (await site.status()).zones;
+      const [{ problems, problem_details, ...zone } = assert.fail()] = (await site.status()).zones;
       assert.deepEqual(zone, { zone: FORWARD, names: 881, lag_seconds: 0, error: null, failed_names: 1 });
+      assert.deepEqual(problem_details, [{ name: 'clone.vm.test' }]);
       assert.match(String(problems), /^clone\.vm\.test has more than 50 addresses/);
     });
     assert.equal(await serial(), before);

@@ -245,6 +245,7 @@ describe('SiteDns', () => {
     await dns.sync();
     assert.deepEqual(state.changes, []);
     assert.match(String(dns.status.zones[0]?.problems), /^vm1\.vm\.test belongs to the tenant acme.*10\.0\.0\.1/);
+    assert.deepEqual(dns.status.zones[0]?.problem_details, [{ name: 'vm1.vm.test', ip: '10.0.0.1' }]);
     apply(inLab('ip_released', '10.1.0.5'), inLab('ip_allocated', '10.1.0.6'));
     await dns.sync();
     assert.deepEqual(state.changes.splice(0), ['-10.1.0.5', '+10.1.0.6']);

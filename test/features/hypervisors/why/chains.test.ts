@@ -171,13 +171,15 @@ describe('the chain of a VM', () => {
     const network = { settings: { meta: { domain: 'vm.test' } } };
     const attributes = { hostname: 'web', meta: { aliases: ['www'] } };
     const subject = { scope: {}, network, ip: ADDRESS.ip, allocation: { size: 1n, attributes } };
-    const zone = { zone: 'vm.test', lag_seconds: 0, error: null, failed_names: 0, problems: [] };
+    const zone = { zone: 'vm.test', lag_seconds: 0, error: null, failed_names: 0, problems: [], problem_details: [] };
     const statusOf = (more: object, active = true) =>
       nameLink({ siteDns: () => ({ active, zones: [{ ...zone, ...more }] }) }, subject, {})?.status;
-    assert.equal(statusOf({ failed_names: 1, problems: ['myweb.vm.test is taken'] }), 'ok');
-    assert.equal(statusOf({ failed_names: 1, problems: ['web.vm.test is taken'] }), 'broken');
-    assert.equal(statusOf({ failed_names: 1, problems: ['www.vm.test is taken, so 10.9.0.2 is left out'] }), 'broken');
-    assert.equal(statusOf({ failed_names: 1, problems: ['web.vm.test is taken, so 10.8.0.2 is left out'] }), 'unknown');
+    const statusWith = (details: object) =>
+      statusOf({ failed_names: 1, problems: ['It is below web.vm.test'], problem_details: [details] });
+    assert.equal(statusWith({ name: 'db.web.vm.test' }), 'ok');
+    assert.equal(statusWith({ name: 'web.vm.test' }), 'broken');
+    assert.equal(statusWith({ name: 'www.vm.test', ip: '10.9.0.2' }), 'broken');
+    assert.equal(statusWith({ name: 'web.vm.test', ip: '10.8.0.2' }), 'unknown');
     assert.equal(statusOf({ error: 'No answer' }), 'broken');
     assert.deepEqual([statusOf({ failed_names: 21 }), statusOf({}, false)], ['unknown', 'unknown']);
   });

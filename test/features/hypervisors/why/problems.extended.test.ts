@@ -48,13 +48,19 @@ describe('the problems of VMs in the summary', () => {
       lag_seconds: 0,
       error: null,
       failed_names: 1,
-      problems: ['b.vm.test is taken. Rename it'],
+      problems: ['The name is taken. Rename it'],
+      problem_details: [{ name: 'b.vm.test' }],
     };
     const site = await startSite(t, { siteDns: () => ({ active: true, zones: [zone] }) });
     await site.admin.networks.update('lan', { domain: 'vm.test' });
     for (const vm_id of ['a', 'b']) await site.admin.allocations.create({ network: 'lan', vm_id, hostname: vm_id });
     assert.deepEqual(await listed(site), ['warning dns_fault b']);
-    Object.assign(zone, { error: 'The DNS server does not answer. Check its address', failed_names: 0, problems: [] });
+    Object.assign(zone, {
+      error: 'The DNS server does not answer. Check its address',
+      failed_names: 0,
+      problems: [],
+      problem_details: [],
+    });
     assert.deepEqual(await listed(site), ['warning dns_fault a']);
   });
 
