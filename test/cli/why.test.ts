@@ -191,7 +191,7 @@ describe('the words for people', () => {
     await admin.networks.add({ name: 'static', cidr: '10.50.0.0/24' });
     await admin.allocations.create({ network: 'static', vm_id: 'plain' });
     const text = await narrow('why', 'plain');
-    assert.match(text, /^No problem in ippool's records\.\n\nVM plain:\n.* DHCP +Not run by ippool /s);
+    assert.match(text, /^No problem in ippool's records\.\n\nVM plain:\n.* DHCP +ippool runs no DHCP /s);
     assert.doesNotMatch(text, /dnsmasq|Last seen/);
     assert.match(
       (await piped('why', 'plain')).stdout,

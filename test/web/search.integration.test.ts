@@ -206,7 +206,7 @@ describe("the console's search, on a site with 1,477 VMs", () => {
     await page.locator('.timeline li').waitFor();
     await page.locator('.why summary').click();
     assert.equal(await page.locator('.why-verdict').innerText(), "No problem in ippool's records.");
-    assert.match(await page.locator('.why').innerText(), /DHCP\s+Not run by ippool/);
+    assert.match(await page.locator('.why').innerText(), /DHCP\s+ippool runs no DHCP/);
     assert.doesNotMatch(await page.locator('main').innerText(), /anonymous|Unnamed NIC|Last seen|dnsmasq/);
   });
 });

@@ -23,6 +23,7 @@ export const Chain = Type.Object({
         Type.String({ description: 'the code under which ippool status lists this finding, if it does' }),
       ),
       severity: Type.Optional(Severity),
+      is_unseen: Type.Optional(Type.Boolean({ description: 'true if no agent has reported a device at the address' })),
     }),
     {
       description: 'in order, and for each address; without the links that do not apply or that depend on a broken one',

@@ -16,10 +16,6 @@ export const LINK_TITLES: Readonly<Record<ChainLink['link'], string>> = {
   seen: 'Last seen',
 };
 
-// The service begins two findings with these words, by which this file recognizes them.
-export const NOT_SEEN = 'No agent has reported a device';
-const NO_DHCP = 'ippool runs no DHCP';
-
 export const IN_ORDER = "ippool's part is in order";
 
 /** Says where to look next if a running guest has no broken link. @param vm the VM's name, already quoted for a shell */
@@ -39,13 +35,13 @@ export function isGuestRunning({ links }: Chain): boolean {
 /** Returns the links to show to people. Whether an agent has seen the address says nothing about a VM without an agent. */
 export function applicableLinksOf({ links }: Chain): ChainLink[] {
   const hasAgent = links.some(({ link }) => link === 'agent');
-  return links.filter(({ text }) => hasAgent || !text.startsWith(NOT_SEEN));
+  return links.filter(({ is_unseen }) => hasAgent || !is_unseen);
 }
 
 /** Words a link for people. "skipped dnsmasq" would name a program that the site may not have. */
 export function plainRowOf({ link, status, text, remedy }: ChainLink) {
   return link === 'dnsmasq' && status === 'skipped'
-    ? { status: 'note' as const, title: 'DHCP', text: text.replace(NO_DHCP, 'Not run by ippool'), remedy }
+    ? { status: 'note' as const, title: 'DHCP', text, remedy }
     : { status, title: LINK_TITLES[link], text, remedy };
 }
 

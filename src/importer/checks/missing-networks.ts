@@ -68,8 +68,7 @@ export function withoutRepeats<Note extends RowNote>(notes: readonly Note[], row
   const isMissing = (note: RowNote) =>
     note.list === 'allocations' &&
     rows?.outsideNetworks.has(note.line) === true &&
-    note.reason.includes('network') &&
-    !rows.unused.has(note);
+    ('code' in note ? note.code === 'network_not_found' : rows.withoutNetwork.has(note));
   const first = notes.find(isMissing);
   return notes.filter((note) => note === first || !isMissing(note));
 }

@@ -110,8 +110,10 @@ async function repair(
     expendable.has(field) || merged.includes(field) || (!options.isStrict && NEWER_SETTINGS.includes(field));
 
   const leaveOut = (reason: string) => {
+    const leftOut = { ...note, reason };
     if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
-    else rows.leftOut.push({ ...note, reason });
+    else rows.leftOut.push(leftOut);
+    if (code === 'network_not_found') rows.withoutNetwork.add(leftOut);
     rows[list].remove(index);
 
     // Its ends may be in two cells, where the search of the whole text would find only those.

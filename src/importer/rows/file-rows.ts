@@ -125,7 +125,9 @@ export class FileRows {
   readonly prefixes = new Map<bigint, Cidr>();
   /** The addresses that the service has found in no network, by their lines. */
   readonly outsideNetworks = new Map<number, string>();
-  /** The networks that would hold those addresses. */
+  /** The notes on the rows that are left out because the service has not found their network. */
+  readonly withoutNetwork = new Set<RowNote>();
+  /** The networks that would hold the addresses outside networks. */
   suggestedNetworks: readonly string[] = [];
   /** The lines that have the name of a VM, but no host name. */
   readonly withoutHostname = new Set<number>();

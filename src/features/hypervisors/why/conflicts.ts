@@ -1,5 +1,4 @@
 // The findings about two guests at one address.
-import { NOT_SEEN } from '../../../api/wording/chain-words.ts';
 import { conflictRemedyOf } from '../../../api/wording/drift-words.ts';
 import { conflictRenewalMs } from '../../observed/agents.ts';
 import type { AgentSighting } from '../../observed/observed.ts';
@@ -64,7 +63,7 @@ export function seenLink(sources: SeenSources, subject: WhySubject): LinkFinding
   const conflict = conflicts.find(({ kind }) => kind === 'conflict') ?? conflicts[0];
   if (conflict) return conflict;
   const last = sources.sightings.last(network, allocation.offset);
-  if (!last) return unknownLink(`${NOT_SEEN} at ${ip}`);
+  if (!last) return { ...unknownLink(`No agent has reported a device at ${ip}`), isUnseen: true };
   const text = `${ip} was in use ${ago(last.seen_at, now)}`;
   return now - last.seen_at < RECENT_MS ? okLink(text) : unknownLink(text);
 }

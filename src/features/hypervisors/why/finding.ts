@@ -21,6 +21,8 @@ export interface LinkFinding extends WithRemedy {
   readonly cause?: string;
   /** Set if another finding with this cause describes it better. */
   readonly isEffect?: boolean;
+  /** Set if no agent has reported a device at the address. */
+  readonly isUnseen?: boolean;
   /** The address that two devices use. */
   readonly ip?: string;
 }

@@ -143,7 +143,7 @@ function undoneIdOf({ source }: Renumbering, ip: string): string {
 /** Returns the IDs of the reservations that an abort has left in the target. */
 export function undoneIn(target: Network, renumbering: Renumbering): string[] {
   return [...target.reservations.values()]
-    .filter(({ id, reason, first }) => reason === ABORTED && id === undoneIdOf(renumbering, target.ipAt(first)))
+    .filter(({ id, first }) => id === undoneIdOf(renumbering, target.ipAt(first)))
     .map(({ id }) => id);
 }
 

@@ -40,6 +40,7 @@ export function whyHandlers({ chains }: Pick<UseCases, 'chains'>): Handlers<type
             text,
             remedy: remedyText(finding) ?? null,
             ...(rating && { code: rating[0], severity: rating[1] }),
+            ...(finding.isUnseen && { is_unseen: true }),
           };
         }),
         refused_start: refusal

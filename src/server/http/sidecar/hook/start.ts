@@ -63,8 +63,8 @@ function requestOf(item: object, networkVariable: string): RequestedAllocation {
     if (!(error instanceof PoolError)) throw error;
     const field = String(error.details.field);
     const variable = field === 'network' ? networkVariable : VARIABLES[field];
-    if (variable === undefined || !error.message.startsWith(field)) throw error;
-    throw new PoolError(error.code, variable + error.message.slice(field.length), { field: variable });
+    if (variable === undefined) throw error;
+    throw new PoolError(error.code, error.message.replace(field, variable), { field: variable });
   }
 }
 
