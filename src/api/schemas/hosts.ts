@@ -204,7 +204,12 @@ export const HostReport = Type.Object(
         description: 'a list of at most 20 texts, each of at most 1000 characters',
       }),
     ),
-    problem_details: Type.Optional(ProblemDetailsList),
+    problem_details: Type.Optional(
+      Type.Array(ProblemDetailsList.items, {
+        maxItems: 20,
+        description: 'a list with the kind and the subject of each of the at most 20 problems, in the same order',
+      }),
+    ),
     addresses: Type.Optional(
       Type.Array(Type.String({ maxLength: 64 }), {
         maxItems: MAX_ADDRESSES,

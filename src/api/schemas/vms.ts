@@ -102,11 +102,14 @@ const NAMES = {
 
 const Expected = Type.Object(
   {
-    allocations: Type.Array(Reference, { description: 'a list of the allocation_id of each address of the VM' }),
+    allocations: Type.Array(Reference, {
+      maxItems: 10_000,
+      description: 'a list of the allocation_id of each address of the VM, at most 10,000',
+    }),
     hosts: Type.Optional(
       Type.Array(Type.String({ pattern: HOST_PATTERN }), {
         maxItems: 2,
-        description: 'a list of its host and its migrating_to, as far as it has them',
+        description: 'a list of at most 2 names: its host and its migrating_to, if it has them',
       }),
     ),
   },
