@@ -9,7 +9,7 @@ import {
   WebhookTest,
 } from '../schemas/webhooks.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
-import { path, TEXT } from './parameter.ts';
+import { header, path, TEXT } from './parameter.ts';
 
 const webhook = path('webhook', 'the id of the webhook', TEXT);
 
@@ -50,7 +50,11 @@ export const WEBHOOK_OPERATIONS = {
       catchesUp: true,
       permission: 'admin',
       rateClass: 'network',
-      parameters: [webhook, ACTOR],
+      parameters: [
+        webhook,
+        header('Idempotency-Key', 'a repeated request with the same key sends the same webhook-id'),
+        ACTOR,
+      ],
       responses: { 200: WebhookTest },
       errors: [400, 403, 404, 503],
     },

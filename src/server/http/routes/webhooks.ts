@@ -9,6 +9,7 @@ import { newWebhookSecret } from '../../../base/process/secret.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
 import { respondAll } from '../pagination.ts';
+import { idPartOf } from '../requests/idempotency-key.ts';
 import { respondEmpty, respondJson } from '../respond.ts';
 import type { Deliveries } from '../../webhooks/deliveries.ts';
 
@@ -68,9 +69,8 @@ export function webhookHandlers(
     },
 
     'POST /api/v1/webhooks/{webhook}/test': async (ctx, { params }) => {
-      const problem = await problemOf(
-        deliveries.ping(webhooks.get(params.webhook), `ping-${randomUUID()}`, scopeOf(ctx).actor),
-      );
+      const id = `ping-${idPartOf(ctx) ?? randomUUID()}`;
+      const problem = await problemOf(deliveries.ping(webhooks.get(params.webhook), id, scopeOf(ctx).actor));
       respondJson(ctx, 200, { delivered: problem === null, problem });
     },
 
