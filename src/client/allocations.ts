@@ -14,7 +14,12 @@ import type { Page, Query, Transport } from './transport.ts';
 const PAGE = 1000;
 const DRY_RUN = { dry_run: true } as const;
 
-interface ReleaseOptions {
+interface SelectionOptions {
+  /** The IDs of other allocations of the same VM. All are changed, or none. */
+  readonly also?: readonly string[] | undefined;
+}
+
+interface ReleaseOptions extends SelectionOptions {
   /** A VM's releases with the same request ID count as one deletion, which `vm restore` can undo. @internal */
   readonly requestId?: string | undefined;
 }
@@ -125,14 +130,22 @@ export class AllocationsClient {
   }
 
   /** A new MAC also goes to the other addresses of the VM's NIC. With `wholeNic`, all changes do. */
-  update(id: string, change: AllocationChange, options?: { readonly wholeNic?: boolean }): Promise<NetworkAllocation> {
-    const query = options?.wholeNic ? { whole_nic: true } : {};
+  update(
+    id: string,
+    change: AllocationChange,
+    options?: SelectionOptions & { readonly wholeNic?: boolean },
+  ): Promise<NetworkAllocation> {
+    const query = { ...alsoOf(options), ...(options?.wholeNic && { whole_nic: true }) };
     return this.#transport.json('PATCH /api/v1/allocations/{id}', { params: { id }, query, body: change });
   }
 
   async release(id: string, options?: ReleaseOptions): Promise<void> {
     const headers = options?.requestId === undefined ? {} : { 'X-Request-Id': options.requestId };
-    await this.#transport.json('POST /api/v1/allocations/{id}/release', { params: { id }, headers });
+    await this.#transport.json('POST /api/v1/allocations/{id}/release', {
+      params: { id },
+      query: alsoOf(options),
+      headers,
+    });
   }
 
   /** Gives a device, which is an allocation without a VM, another address. The result has a new ID, and the same attributes. */
@@ -142,8 +155,12 @@ export class AllocationsClient {
   }
 
   /** Renews a lease, counting from now. The duration is the previous one, unless the request sets another. */
-  renew(id: string, request?: RenewRequest): Promise<NetworkAllocation> {
-    return this.#transport.json('POST /api/v1/allocations/{id}/renew', { params: { id }, body: request });
+  renew(id: string, request?: RenewRequest, options?: SelectionOptions): Promise<NetworkAllocation> {
+    return this.#transport.json('POST /api/v1/allocations/{id}/renew', {
+      params: { id },
+      query: alsoOf(options),
+      body: request,
+    });
   }
 
   /** The allocation as {@link update} would leave it. */
@@ -178,6 +195,10 @@ export class AllocationsClient {
 interface SingleResponse {
   readonly contiguous?: true | null;
   readonly networks?: null;
+}
+
+function alsoOf({ also = [] }: SelectionOptions = {}): Query {
+  return also.length === 0 ? {} : { also: also.join() };
 }
 
 function queryOf({ all, ...rest }: AllocationFilter): Query {

@@ -118,7 +118,10 @@ export { RuleSwitches } from '../features/checks/switches.ts';
 export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, HostUseCases {
   readonly allocations: Allocations;
   /** Dry-run versions of these use cases, which return the result but commit nothing. */
-  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'updateNic' | 'renew' | 'releaseById'>;
+  readonly dryAllocations: Pick<
+    Allocations,
+    'adopt' | 'update' | 'updateNic' | 'updateSelected' | 'renew' | 'releaseSelected'
+  >;
   readonly bulk: Bulk;
   readonly guestWarnings: GuestWarnings;
   readonly vms: VmAddresses;

@@ -1,5 +1,5 @@
 import { ALLOCATION_SORT_FIELDS, ordersOf } from '../values/list-orders.ts';
-import { BULK_BODY_LIMIT } from '../values/limits.ts';
+import { BULK_BODY_LIMIT, MAX_ALSO } from '../values/limits.ts';
 import {
   AllocationChange,
   AllocationRequest,
@@ -24,9 +24,14 @@ import {
   PLACEMENT_PARAMETERS,
   SEARCH_QUERY,
 } from './operation.ts';
-import { CIDR, FLAG, header, ID_TEXT, integer, MAC, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
+import { CIDR, FLAG, idList, header, ID_TEXT, integer, MAC, NAME, oneOf, path, query, TEXT, VRF } from './parameter.ts';
 
 const id = path('id', 'the id of the allocation', TEXT);
+const also = query(
+  'also',
+  `the ids of up to ${MAX_ALSO} other allocations of the same VM, separated by commas; all are changed, or none`,
+  idList(MAX_ALSO),
+);
 const key = header(
   'Idempotency-Key',
   'for requests without a vm_id: a repeated request with the same key returns the same allocation',
@@ -116,7 +121,13 @@ export const ALLOCATION_OPERATIONS = {
       summary: "Change attributes; null clears an attribute, and a new MAC goes to all addresses of the VM's NIC",
       permission: 'operate',
       rateClass: 'allocate',
-      parameters: [id, query('whole_nic', "true changes all addresses of the VM's NIC alike", FLAG), dryRun, ACTOR],
+      parameters: [
+        id,
+        query('whole_nic', "true changes all addresses of the VM's NIC alike", FLAG),
+        also,
+        dryRun,
+        ACTOR,
+      ],
       body: AllocationChange,
       responses: { 200: NetworkAllocation },
       errors: [400, 404, 413, 415, ...CHANGE],
@@ -128,7 +139,7 @@ export const ALLOCATION_OPERATIONS = {
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'read',
-      parameters: [id, HOST_QUERY, dryRun, ACTOR],
+      parameters: [id, also, HOST_QUERY, dryRun, ACTOR],
       responses: { 200: ReleasePreview, 204: null },
       errors: [400, 404, 409, ...CHANGE],
     },
@@ -151,7 +162,7 @@ export const ALLOCATION_OPERATIONS = {
       permission: 'allocate',
       allowsHostTokens: true,
       rateClass: 'allocate',
-      parameters: [id, dryRun, ACTOR],
+      parameters: [id, also, dryRun, ACTOR],
       body: RenewRequest,
       isBodyOptional: true,
       responses: { 200: NetworkAllocation },

@@ -114,6 +114,18 @@ export function integer(minimum: number, maximum: number): ParameterType<number>
   };
 }
 
+/** IDs separated by commas. */
+export function idList(maximum: number): ParameterType<string[]> {
+  return {
+    schema: TEXT.schema,
+    parse(name, text) {
+      const ids = text.split(',');
+      if (ids.length <= maximum && !ids.includes('')) return ids;
+      throw invalid(name, `it must be 1 to ${maximum} IDs, separated by commas`);
+    },
+  };
+}
+
 export function oneOf<const Value extends string>(...values: readonly Value[]): ParameterType<Value> {
   return {
     schema: { enum: values },

@@ -44,3 +44,6 @@ export const MAX_HOSTS_WITHOUT_AGENT = 20;
 
 /** The grace period of reconciling, unless a request or a provider sets another. */
 export const DEFAULT_GRACE_SECONDS = 600;
+
+/** The most allocations that the parameter `also` may name, so that the URL passes a proxy. */
+export const MAX_ALSO = 100;

@@ -37,12 +37,13 @@ import { adopterOf, type AdoptionRequest } from './adoption-request.ts';
 import { otherAddressError, insideRangeError, notFoundError, notReleasableError } from './address-errors.ts';
 import type { Committing } from '../engine/commit/dry-run.ts';
 import { ALL, ownerLockKey } from '../engine/commit/inflight.ts';
-import { allocationAfter, confirmingDecisionOf, decidePart, decideRequest, partOf } from './allocation-request.ts';
+import { allocationAfter, decidePart, decideRequest, partOf } from './allocation-request.ts';
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import { affectedWithNic, othersOfNic, withFollowingMac } from './nic-addresses.ts';
 import type { Core } from '../engine/core.ts';
+import { affectedByAll, type Selection, selectionOf } from './selection.ts';
 import { decideMacWish } from './wishes.ts';
 
 export type { AllocationOutcome } from './allocation-request.ts';
@@ -210,7 +211,7 @@ export class Allocations {
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
 
-    const find = () => {
+    const find = (): Selection => {
       const { network } = this.#forwarding.resolve(scope, request, findOwn);
       const allocation = this.#visibility.ofOwner(scope, network, calledOwner(network, owner));
       if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
@@ -218,7 +219,7 @@ export class Allocations {
         throw otherAddressError(owner.vm_id, network.ipAt(allocation.offset), ip);
       }
       requireLifetime(allocation, lifetime);
-      return { network, allocation };
+      return [{ network, allocation }];
     };
 
     return this.#release(scope, find, host, affected, (old, origin) =>
@@ -240,7 +241,7 @@ export class Allocations {
       const allocation = visibility.visible(scope, network.byOffset(offset));
       if (!allocation) throw notFoundError({ network: network.id, ip });
       if (allocation.offset !== offset) throw insideRangeError(allocation.vm_id, network.ipAt(allocation.offset), ip);
-      return { network, allocation };
+      return [{ network, allocation }];
     });
   }
 
@@ -251,7 +252,12 @@ export class Allocations {
     host?: string,
     precondition?: Precondition<LocatedAllocation>,
   ): Promise<LocatedAllocation> {
-    return this.#release(scope, () => required(this.#byId(scope, id), precondition), host);
+    return this.#release(scope, () => [required(this.#byId(scope, id), precondition)], host);
+  }
+
+  /** Releases an allocation and others of its VM, all or none. @throws PoolError as {@link releaseById} and {@link selectionOf} */
+  releaseSelected(scope: Scope, id: string, also: readonly string[], host?: string): Promise<LocatedAllocation> {
+    return this.#release(scope, () => this.#selected(scope, id, also), host);
   }
 
   /** Gives an allocation to a VM. @throws PoolError `allocation_not_found`, and as {@link decideAdopt} */
@@ -296,6 +302,15 @@ export class Allocations {
     });
   }
 
+  /** Changes an allocation and others of its VM alike. @param spec has no MAC @throws PoolError as {@link update} and {@link selectionOf} */
+  updateSelected(scope: Scope, id: string, also: readonly string[], spec: AttributesSpec): Promise<LocatedAllocation> {
+    return this.#commitSelected(scope, id, also, (selection, origin) => ({
+      events: selection.flatMap((each) =>
+        decideUpdate(each.network, each.allocation, withLeaseChange(each, spec, origin.at), origin),
+      ),
+    }));
+  }
+
   /** Replaces the MAC `auto` with the allocation's current MAC, or with a new MAC if it has none. */
   #withMac({ network, allocation: { offset, attributes } }: LocatedAllocation, spec: AttributesSpec): AttributesSpec {
     if (spec.mac !== 'auto') return spec;
@@ -306,13 +321,35 @@ export class Allocations {
    * Renews a lease from now on.
    *
    * @param ttl in seconds; defaults to the allocation's own TTL
+   * @param also the IDs of other leases of the VM, which are renewed in the same commit
    */
-  renew(scope: Scope, id: string, ttl: number | undefined): Promise<LocatedAllocation> {
-    const find = () => this.#byId(scope, id);
-    return this.#transactions.commit(scope, affectedBy(find), (origin) => {
-      const { network, allocation } = find();
-      return confirmingDecisionOf(network, allocation, decideRenew(network, allocation, ttl, origin));
+  renew(scope: Scope, id: string, ttl: number | undefined, also: readonly string[] = []): Promise<LocatedAllocation> {
+    return this.#commitSelected(scope, id, also, (selection, origin) => ({
+      events: selection.flatMap(({ network, allocation }) => decideRenew(network, allocation, ttl, origin)),
+      confirmed: selection,
+    }));
+  }
+
+  #commitSelected(
+    scope: Scope,
+    id: string,
+    also: readonly string[],
+    decide: (selection: Selection, origin: Origin) => Pick<Decision<unknown>, 'events' | 'confirmed'>,
+  ): Promise<LocatedAllocation> {
+    const find = () => this.#selected(scope, id, also);
+    const affected = () => affectedByAll(find());
+
+    return this.#transactions.commit(scope, affected, (origin) => {
+      const selection = find();
+      const decision = decide(selection, origin);
+      return { ...decision, result: locatedAfter(selection[0], decision.events) };
     });
+  }
+
+  #selected(scope: Scope, id: string, also: readonly string[]): Selection {
+    const first = this.#byId(scope, id);
+    const others = [...new Set(also)].filter((other) => other !== id).map((other) => this.#byId(scope, other));
+    return selectionOf(first, others);
   }
 
   /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
@@ -339,14 +376,19 @@ export class Allocations {
 
   async #release(
     scope: Scope,
-    find: () => LocatedAllocation,
+    find: () => Selection,
     host = scope.host,
-    affected = affectedBy(find),
+    affected = () => affectedByAll(find()),
     decideMore?: (released: LocatedAllocation, origin: Origin) => PoolEvent[],
   ): Promise<LocatedAllocation> {
     const decide = (origin: Origin) => {
-      const located = find();
-      const { events, refusal } = decideHostRelease(located.network, located.allocation, host, origin);
+      const selection = find();
+      const [located] = selection;
+      const releases = selection.map(({ network, allocation }) => decideHostRelease(network, allocation, host, origin));
+      const refused = releases.filter((each) => each.refusal !== undefined);
+      const refusal = refused[0]?.refusal;
+
+      const events = (refusal ? refused : releases).flatMap((each) => each.events);
       if (decideMore && !refusal) events.push(...decideMore(located, origin));
       return { events, result: { located, refusal } };
     };
@@ -371,12 +413,15 @@ export class Allocations {
     return this.#transactions.commit(scope, affected, (origin) => {
       const found = find();
       const events = decide(found, othersOfNic(this.#core, scope, found), origin);
-      const { network, allocation } = found;
-      const ip = network.ipAt(allocation.offset);
-      const event = events.find((each) => 'ip' in each && each.ip === ip);
-      const result = { network, allocation: allocationAfter(allocation, event) };
+      const result = locatedAfter(found, events);
       // A request that names the owner confirms the address, even if the owner stays the same.
       return { events, confirmed: nextOwner ? [result] : [], result };
     });
   }
+}
+
+function locatedAfter({ network, allocation }: LocatedAllocation, events: readonly PoolEvent[]): LocatedAllocation {
+  const ip = network.ipAt(allocation.offset);
+  const event = events.find((each) => 'ip' in each && each.ip === ip && each.network === network.id);
+  return { network, allocation: allocationAfter(allocation, event) };
 }

@@ -3,35 +3,19 @@ import type { AllocationChange, Client, NetworkAllocation } from '../../client/c
 import { formatRoughDuration } from '../../base/duration.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
-import { changeInTurn } from '../in-turn.ts';
 import type { PageProps } from '../page.ts';
 import { CurlCommand, Dialog, Field, formatLabels, LocalTime } from '../parts.tsx';
 import { useLabelChange } from '../settings/label-change.tsx';
 import { creationBodyOf, fieldProblemOf, type FormSetting } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
 import { formatAllocation } from './addresses.ts';
+import { changeByVm } from './by-vm.ts';
 import { DryRun, isGone } from './dry-run.tsx';
-import { withSameOwner } from './same-owner.ts';
 
 interface FormProps {
   readonly client: Client;
   readonly allocations: readonly NetworkAllocation[];
   readonly onClose: () => void;
-}
-
-type Request = (allocation: NetworkAllocation) => Promise<unknown>;
-
-/** Skips an allocation that no longer exists, so that a form can be sent again after an error. */
-async function unlessGone(client: Client, allocation: NetworkAllocation, request: Request): Promise<void> {
-  try {
-    await request(await withSameOwner(client, allocation));
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
-}
-
-function each(client: Client, allocations: readonly NetworkAllocation[], change: Request): Promise<void> {
-  return changeInTurn(allocations, (allocation) => unlessGone(client, allocation, change));
 }
 
 /** Updates the allocations after a dry run for all of them, so that a change which is invalid for one is applied to none. */
@@ -40,9 +24,12 @@ async function updateAll(
   allocations: readonly NetworkAllocation[],
   change: AllocationChange,
 ): Promise<void> {
-  for (const one of allocations)
-    await unlessGone(client, one, ({ id }) => client.allocations.previewUpdate(id, change));
-  await each(client, allocations, ({ id }) => client.allocations.update(id, change));
+  for (const { id } of allocations) {
+    await client.allocations.previewUpdate(id, change).catch((error: unknown) => {
+      if (!isGone(error)) throw error;
+    });
+  }
+  await changeByVm(client, allocations, (id, also) => client.allocations.update(id, change, { also }));
 }
 
 const titleOf = (verb: string, [first, ...others]: readonly NetworkAllocation[]) =>
@@ -56,7 +43,7 @@ export function Release({ client, allocations, onClose }: FormProps) {
       action="Release"
       isDangerous
       onClose={onClose}
-      onSubmit={() => each(client, allocations, ({ id }) => client.allocations.release(id))}
+      onSubmit={() => changeByVm(client, allocations, (id, also) => client.allocations.release(id, { also }))}
     >
       <DryRun
         of={allocations}
@@ -88,7 +75,7 @@ export function Renew({ client, allocations, onClose }: FormProps) {
       title={titleOf('Renew', allocations)}
       action="Renew"
       onClose={onClose}
-      onSubmit={() => each(client, allocations, ({ id }) => client.allocations.renew(id, body))}
+      onSubmit={() => changeByVm(client, allocations, (id, also) => client.allocations.renew(id, body, { also }))}
     >
       <SettingField setting={RENEWAL} text={lease} onInput={setLease} />
       {!fieldProblemOf(RENEWAL, lease) && (

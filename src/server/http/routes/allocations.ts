@@ -56,7 +56,10 @@ import { waitOf } from '../wait.ts';
 
 interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
-  readonly dryAllocations: Pick<Allocations, 'adopt' | 'update' | 'updateNic' | 'renew' | 'releaseById'>;
+  readonly dryAllocations: Pick<
+    Allocations,
+    'adopt' | 'update' | 'updateNic' | 'updateSelected' | 'renew' | 'releaseSelected'
+  >;
   readonly bulk: Bulk;
   readonly listing: AllocationListing;
   readonly history: HistoryService;
@@ -259,6 +262,15 @@ export function allocationHandlers(
       services.guestWarnings.omitKnown(scopeOf(ctx));
       const isAdopted = vm_id !== undefined || (nic !== undefined && nic !== null);
       if (isAdopted && query.whole_nic) throw invalid('whole_nic', 'it cannot be combined with vm_id or nic');
+      if (query.also) {
+        if (isAdopted || query.whole_nic || mac !== undefined) {
+          throw invalid('also', 'it cannot be combined with vm_id, nic, mac, or whole_nic');
+        }
+        const updated = await allocationsFor(query).updateSelected(scopeOf(ctx), params.id, query.also, attributes);
+        respondJson(ctx, 200, view.allocation(updated));
+        return;
+      }
+
       const adoption = { vm_id, nic: nic ?? undefined, attributes, force: force ?? false };
       const update = query.whole_nic ? 'updateNic' : 'update';
       const changed = isAdopted
@@ -270,7 +282,12 @@ export function allocationHandlers(
     },
 
     'POST /api/v1/allocations/{id}/release': async (ctx, { params, query }) => {
-      const released = await allocationsFor(query).releaseById(scopeOf(ctx), params.id, query.host);
+      const released = await allocationsFor(query).releaseSelected(
+        scopeOf(ctx),
+        params.id,
+        query.also ?? [],
+        query.host,
+      );
       if (!query.dry_run) {
         respondEmpty(ctx);
       } else {
@@ -296,7 +313,7 @@ export function allocationHandlers(
 
     'POST /api/v1/allocations/{id}/renew': async (ctx, { params, query, body }) => {
       const ttl = body?.ttl ?? undefined;
-      const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl);
+      const renewed = await allocationsFor(query).renew(scopeOf(ctx), params.id, ttl, query.also);
       const limited = limitedTtl({ ttl }, renewed.allocation);
       respondJson(ctx, 200, view.allocation({ ...renewed, limitedTtl: limited }));
     },

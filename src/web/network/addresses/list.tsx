@@ -168,14 +168,15 @@ function RecordDevice({
     in_reservation: !!reservation,
     outside_ranges: !!exclusion,
   };
+  const record = () => {
+    setError(undefined);
+    client.allocations.create(request).catch(setError);
+  };
+
   return (
     <>
       <ErrorMessage error={error} />
-      <button
-        type="button"
-        aria-label={`Record ${ip}`}
-        onClick={() => void client.allocations.create(request).catch(setError)}
-      >
+      <button type="button" aria-label={`Record ${ip}`} onClick={record}>
         Record
       </button>
     </>

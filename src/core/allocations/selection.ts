@@ -1,0 +1,25 @@
+// A request may name several allocations of one VM, which it then changes alike in one commit.
+import { invalid } from '../../base/errors.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { type Affected, affectedBy } from '../engine/commit/decision.ts';
+
+/** The allocation that a request is about, followed by the others that it names. */
+export type Selection = readonly [LocatedAllocation, ...LocatedAllocation[]];
+
+/** @throws PoolError `invalid_request` unless all belong to one VM */
+export function selectionOf(first: LocatedAllocation, others: readonly LocatedAllocation[]): Selection {
+  const { vm_id } = first.allocation;
+  const stranger = others.find(({ allocation }) => vm_id === '' || allocation.vm_id !== vm_id);
+  if (!stranger) return [first, ...others];
+
+  const ips = [first, stranger].map(({ network, allocation }) => network.ipAt(allocation.offset));
+  throw invalid('also', `${ips.join(' and ')} do not belong to one VM; send a request for each`);
+}
+
+export function affectedByAll(selection: Selection): Affected {
+  const all = selection.map((located) => affectedBy(() => located)());
+  return {
+    networks: [...new Set(all.flatMap(({ networks }) => networks))],
+    owners: [...new Set(all.flatMap(({ owners }) => owners))],
+  };
+}
