@@ -28,6 +28,7 @@ timer_copies=/usr/local/lib/ippool-hook
 # Links stay unresolved, so that a timer follows a link to the current version.
 config=$(CDPATH='' cd "$(dirname "$0")" && pwd)
 self=$config/${0##*/}
+are_settings_read=false
 lf='
 '
 
@@ -108,12 +109,18 @@ read_settings() {
   . "$settings"
   set -eu
   url=${IPPOOL_URL:-http://127.0.0.1:8080}
+  are_settings_read=true
 }
 
 # refuse_former_name OLD NEW: fails if the settings or libvirt's wrapper have only a variable's name from release 1.2.0.
 refuse_former_name() {
-  file=$(grep -ls "^[^#]*$1=[^[:space:]]" "$settings" "$hooks/qemu" | head -n 1)
-  if [ -z "$file" ] || grep -qs "^[^#]*$2=[^[:space:]]" "$settings" "$hooks/qemu"; then return; fi
+  # The settings may include other files, so only their values are certain.
+  if $are_settings_read && eval "[ -n \"\${$1:-}\" ] && [ -z \"\${$2:-}\" ]"; then
+    file=$settings
+  else
+    file=$(grep -ls "^[^#]*$1=[^[:space:]]" "$settings" "$hooks/qemu" | head -n 1)
+    if [ -z "$file" ] || grep -qs "^[^#]*$2=[^[:space:]]" "$settings" "$hooks/qemu"; then return; fi
+  fi
   fail "$file sets $1, which this version's scripts no longer read: rename it to $2, and repeat this command"
 }
 
@@ -188,6 +195,7 @@ install_libvirt() {
 update_copy() {
   if cmp -s "$config/$1" "$hooks/$2"; then return; fi
   read_settings
+  refuse_former_names
   ask_service || fail "the service at $url does not respond, and may be older than this hook: start it, and repeat this command"
 
   echo "Replace $hooks/$2"

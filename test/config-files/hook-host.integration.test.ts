@@ -118,6 +118,20 @@ describe('hook-host.sh update', { skip }, () => {
     assert.equal((await host.run('config/hook-host.sh update')).code, 0);
   });
 
+  it('finds a former name in a file that the settings include, and then sends no list either', async (t) => {
+    const host = await start(t, 'a');
+    const { before, read } = installOutdated(host);
+    const included = join(host.folder, 'site.env');
+    writeFileSync(included, 'export IPPOOL_HOST=hv1 IPPOOL_HYPERVISOR=\n');
+    appendFileSync(host.settingsFile, `. ${included}\n`);
+
+    for (const command of ['update', 'end-leaks']) {
+      const { code, stderr } = await host.run(`config/hook-host.sh ${command}`);
+      assert.match(stderr, /sets IPPOOL_HOST, .* rename it to IPPOOL_HYPERVISOR/);
+      assert.deepEqual([code, read()], [1, before]);
+    }
+  });
+
   it('keeps the copy while the service is that of 1.2.0', { skip: missingProgram(previousRelease) }, async (t) => {
     const command = [process.execPath, previousRelease('dist/main.js')] as const;
     const server = await startServer({ command, args: ['--memory'] });
