@@ -42,9 +42,11 @@ export function vmEditOf(reference: VmReference, body: VmChange): VmEdit {
     description: texts.description === '' ? null : texts.description,
     names: namesOf(texts),
   };
+  // An empty change counts as one of the names: the command line previews it to learn whether the ID stands for several VMs.
+  const isNaming = Object.keys(texts).length > 0 || (host === undefined && nic_edits.length === 0);
   return {
     ...reference,
-    naming: Object.keys(texts).length > 0 ? naming : undefined,
+    naming: isNaming ? naming : undefined,
     move: host === undefined ? undefined : moveOf({ ...body, host }),
     nics: nic_edits.map(({ nic, mac, ips = [] }, index) => {
       const path = `nic_edits[${index}].`;
