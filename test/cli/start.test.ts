@@ -41,7 +41,7 @@ describe('the ippool binary', () => {
     }
   });
 
-  it('a CLI command that calls the service loads only its own module, the argument parser, and node:http', async () => {
+  it('a CLI command that calls the service loads only its own module, the parsers of arguments and settings, and node:http', async () => {
     const { sources, packages, builtins } = await loadedBy(async (env) => {
       const { code, stderr } = await runCli(['allocate', '-q', '--vm', 'vm-2', '--server', server.url], {
         env,
@@ -53,7 +53,7 @@ describe('the ippool binary', () => {
       sources.filter((path) => path.startsWith('cli/commands')),
       ['cli/commands/allocate.ts'],
     );
-    assert.deepEqual(packages, ['mri', 'sade']);
+    assert.deepEqual(packages, ['@exodus/bytes', 'jsonc-parser', 'mri', 'sade']);
     assert.deepEqual(
       builtins.filter((name) => /^node:(?:http|crypto|tls|zlib|readline)$|undici/.test(name)),
       ['node:http'],

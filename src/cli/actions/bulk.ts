@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import type { BulkItem, BulkResponse } from '../../api/schemas/allocations.ts';
 import type { Ignored } from '../../api/unknown-names/members.ts';
 import { BULK_LIMIT } from '../../api/values/limits.ts';
@@ -116,7 +115,7 @@ async function* send(
       const slice = rows.slice(i, i + size);
       const request = { requests: slice.map(({ item }) => item), keep_existing: true, ...(atomic ? { atomic } : {}) };
       // The key lets the client send the slice again, without a second address for each row that has no VM.
-      const options = { idempotencyKey: input.flags.db === undefined ? randomUUID() : undefined };
+      const options = { idempotencyKey: input.flags.db === undefined ? crypto.randomUUID() : undefined };
       const { results } = await service.allocations.bulk(request, options);
       yield slice.map(({ line }, at) => ({ line, ...results[at] }));
       progress.advance(slice.length);

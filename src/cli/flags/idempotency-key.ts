@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto';
 import { mayHaveTakenEffect } from '../../client/errors.ts';
 import type { Context } from '../command.ts';
 import { flagError, type Input } from '../parse/input.ts';
@@ -21,7 +20,7 @@ export async function withIdempotencyKey<T>(
   const given = idempotencyKeyOf(input);
   if (given !== undefined || input.flags.db !== undefined) return change(given);
 
-  const key = randomUUID();
+  const key = crypto.randomUUID();
   return change(key).catch((error: unknown) => {
     if (mayHaveTakenEffect(error))
       out.warn(`To repeat this command without doing it twice, add --idempotency-key ${key}`);
