@@ -89,7 +89,12 @@ describe('access.decideRotateToken', () => {
     const [event] = decideRotateToken(tokens, 'root', 'new', 500, ORIGIN);
     assert.deepEqual(event?.previous, { digest: 'root', until: 1500 });
     assert.equal(decideRotateToken(tokens, 'id-root', 'new', 0, ORIGIN)[0]?.previous, undefined);
-    assert.throws(() => decideRotateToken(tokens, 'root', 'root', 0, ORIGIN), { code: 'token_exists' });
+  });
+
+  it("rotating a token to its current secret changes nothing, and another token's secret is refused", () => {
+    const { tokens } = start({}, { name: 'hook', role: 'allocator' });
+    assert.deepEqual(decideRotateToken(tokens, 'root', 'root', 0, ORIGIN), []);
+    assert.throws(() => decideRotateToken(tokens, 'root', 'hook', 0, ORIGIN), { code: 'token_exists' });
   });
 });
 

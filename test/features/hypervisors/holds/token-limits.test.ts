@@ -18,7 +18,7 @@ const LINKED = { ...HV1, linked_uuid: 'abcdef00-0000-4000-8000-000000000001' };
 describe('the join secret of hv1', () => {
   const check = (site: Guarded, events: PoolEvent[], also?: object[]) =>
     new JoinLimits(site.options).check({ ...SCOPE, join: { ...HV1, token: 't' } }, { events, also });
-  const poolOf = (more = {}) => ({ pools: [{ name: 'existing-1', range: rangesOf([at(9)])[0], ...more }] });
+  const POOL = { pools: [{ name: 'existing-1', range: rangesOf([at(9)])[0] }] };
   const LOCAL = { meta: { labels: changeLabels(undefined, { marks: { localTo: 'hv1' } }) } };
 
   /** Each case prepares the address 10.0.0.2, and returns the change that is refused. */
@@ -56,13 +56,13 @@ describe('the join secret of hv1', () => {
     assert.throws(() => check(site, [], [{ type: 'host_removed', name: 'hv2', ...site.origin }]), refusal);
   });
 
-  it("a join secret can narrow a network that no other host serves, and add setup's pool and label, but no other", () => {
+  it("a join secret can narrow a network that no other host serves, and add setup's label, but no other label and no pool", () => {
     const site = new Guarded();
-    const changes = [{ ranges: rangesOf([at(2)]) }, poolOf(), LOCAL].map((spec) => site.update(spec));
+    const changes = [{ ranges: rangesOf([at(2)]) }, LOCAL].map((spec) => site.update(spec));
     for (const events of changes) assert.throws(() => check(site, events), FORBIDDEN);
     site.report('hv2', { networks: [] });
     for (const events of changes) check(site, events);
-    for (const spec of [poolOf({ max_ttl: 60 }), { meta: { labels: { team: 'web' } } }]) {
+    for (const spec of [POOL, { meta: { labels: { team: 'web' } } }]) {
       assert.throws(() => check(site, site.update(spec)), FORBIDDEN);
     }
   });
