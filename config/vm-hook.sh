@@ -10,6 +10,9 @@
 #   vm-hook.sh migrate-end VM_ID        on the target, if the source does not call `stop` or `destroy`
 #   vm-hook.sh offer                    offers all saved responses, so that after a loss, ippool need not wait for this host's next start
 #
+# With a token from `ippool token create HOST --role allocator --own`, the source must first hand a VM over:
+#   IPPOOL_HYPERVISOR=TARGET vm-hook.sh migrate-begin VM_ID     for a stopped VM too; the target then calls `migrate-end`
+#
 # It also takes the arguments of a libvirt hook. docs/reference/generic-hook.md has the details.
 #
 # IPPOOL_URL         URL of ippool, default http://127.0.0.1:8080
@@ -66,7 +69,7 @@ warn() {
 }
 
 usage() {
-  fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP] | vm-hook.sh offer' 2
+  fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP] | vm-hook.sh offer|--help' 2
 }
 
 # refuse_former_name OLD VALUE NEW: to ignore a variable of release 1.2.0 would give VMs other addresses.
@@ -581,6 +584,7 @@ trap 'exit 1' HUP INT TERM
 
 case $#:${1:-} in
   1:offer) offer ;;
+  1:--help | 1:-h) sed -n '/^$/q; 2,$s/^# \{0,1\}//p' "$0" ;;
   [23]:start) start "$2" "${3:-}" '' ;;
   [23]:migrate-begin) start "$2" "${3:-}" true ;;
   [23]:migrate-end) start "$2" "${3:-}" false ;;

@@ -340,6 +340,12 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     });
   }
 
+  it('vm-hook.sh --help explains its commands and variables', async () => {
+    const { code, stdout } = await hook('--help');
+    assert.equal(code, 0);
+    assert.match(stdout, /^Allocates an address.*migrate-begin VM_ID.*\nIPPOOL_RUN_DIR .*invalid usage\.\n$/s);
+  });
+
   it('vm-hook.sh destroy fails on a 404 that comes from a wrong URL, not from a missing allocation', async () => {
     const { code } = await runHook({ folder, url: `${server.url}/elsewhere` }, ['destroy', 'vm-1']);
     assert.equal(code, 1);

@@ -113,7 +113,7 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     // The former host has brought the migrated VM back, and its list lacks that VM.
     const lists = { hv1: 'kept\n\n', hv2: 'moved\n\n', hv3: 'third\n\n' };
     for (const host of [...HOSTS, ...HOSTS]) assert.equal((await endLeaks(host, lists[host])).code, 0);
-    assert.match((await hook('hv2', 'start moved')).stderr, /current host must hand it over/);
+    assert.match((await hook('hv2', 'start moved')).stderr, /give this one another ID.*current host must hand it over/);
     await run(commandWith('vm move').replace('VM', 'moved').replace('HOST', 'hv2'));
     assert.equal((await hook('hv2', 'start moved')).code, 0);
 

@@ -26,6 +26,7 @@ const CASES = [
   'restart a declared guest with a stop that releases',
   'start elsewhere after a crash',
   'move cold by hook',
+  'move cold by a handover',
   'move cold by ippool vm move',
   'another host uses its ID',
   'take over the floating address',

@@ -214,12 +214,24 @@ export class Run {
 
   async #moveCold(guest: Guest, target: string): Promise<void> {
     if (guest.isRunning) await this.#stop(guest);
+    if (this.site.hasHostTokens && this.#random.below(2) === 0) return this.#handOver(guest, target);
 
     const isAssigned = this.site.hasHostTokens || this.#random.below(3) === 0;
     this.#begin(isAssigned ? 'move cold by ippool vm move' : 'move cold by hook', guest);
     if (isAssigned) {
       await this.site.command(guest.realm, 'vm', 'move', guest.id, '--to', target, '--force', '--vrf', guest.realm.vrf);
     }
+    guest.host = target;
+    await this.#boot(guest);
+  }
+
+  /** Moves a stopped guest as the refusal of a host's token advises. */
+  async #handOver(guest: Guest, target: string): Promise<void> {
+    this.#begin('move cold by a handover', guest);
+    const nic = this.#random.pick(guest.nics);
+    const settings = { ...hookSettings(guest, nic), IPPOOL_HYPERVISOR: target };
+    await this.site.hook(guest.host, ['migrate-begin', guest.id], settings);
+    await this.#callForNic(guest, nic, target, 'migrate-end');
     guest.host = target;
     await this.#boot(guest);
   }

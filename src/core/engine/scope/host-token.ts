@@ -83,7 +83,11 @@ function handOverAdvice(
   const move = command('vm move', id, '--to', host, ...vrfFlag);
   if (!placed.every((attributes) => isOnHost(attributes, host))) {
     const handOver = `IPPOOL_HYPERVISOR=${shellWord(host)} vm-hook.sh migrate-begin ${shellWord(id)}`;
-    return `its current host must hand it over first, as with ${handOver}. Or stop the VM there, and have an admin run ${move} --force`;
+    return (
+      'if another host has a different VM with this ID, give this one another ID. ' +
+      `If it is the same VM, its current host must hand it over: run ${handOver} there, with that host's token, ` +
+      `and migrate-end here once the VM has left it. Or stop the VM there, and have an admin run ${move} --force`
+    );
   }
 
   // `vm move` gives a floating address no host. And it can tell the VMs of two tenants apart only by their hosts.
