@@ -111,7 +111,7 @@ export const allocationEdit: Command = {
       );
     }
 
-    const main = found.find(({ floating }) => !floating) ?? found[0];
+    const [main] = found;
     const changed = await service.allocations.update(main.id, change, { wholeNic: found.length > 1 });
     const edited: NetworkAllocation[] = [];
     for (const one of found) edited.push(one === main ? changed : await service.allocations.get(one.id));

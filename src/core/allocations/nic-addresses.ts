@@ -7,10 +7,10 @@ import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { addressesWithId, vmsAmong } from '../engine/scope/vm-identity.ts';
 
-/** Returns the other addresses of the same VM with the same VRF, NIC name, and MAC. A floating address belongs to no NIC for good. */
+/** Returns the other addresses of the same VM with the same VRF, NIC name, and MAC. */
 export function othersOfNic(core: Core, scope: Scope, { network, allocation }: LocatedAllocation): LocatedAllocation[] {
   const { vm_id, attributes } = allocation;
-  if (vm_id === '' || attributes.floating) return [];
+  if (vm_id === '') return [];
 
   const isSelf = (each: LocatedAllocation) => each.network === network && each.allocation.offset === allocation.offset;
   const vms = vmsAmong(core.realms, addressesWithId(core, scope, vm_id, -Infinity));
@@ -18,7 +18,7 @@ export function othersOfNic(core: Core, scope: Scope, { network, allocation }: L
 
   return vm.filter((each) => {
     const other = each.allocation.attributes;
-    if (isSelf(each) || other.floating || !core.visibility.canSeeAllocation(scope, other)) return false;
+    if (isSelf(each) || !core.visibility.canSeeAllocation(scope, other)) return false;
     return (
       each.network.vrf === network.vrf &&
       withoutListSuffix(each.allocation.nic) === withoutListSuffix(allocation.nic) &&
@@ -38,7 +38,7 @@ export function affectedWithNic({ networks, owners }: Affected, others: readonly
 
 /**
  * Adds the events that give an allocation's new MAC to the other addresses of its NIC. A first MAC stays with its address, because
- * addresses without one may well belong to different NICs.
+ * addresses without one may well belong to different NICs. A floating address belongs to no NIC for good, so it neither leads nor follows.
  *
  * @param events the change of the allocation
  */
@@ -48,10 +48,11 @@ export function withFollowingMac(
   origin: Origin,
 ): PoolEvent[] {
   const [event] = events;
-  if (event?.type !== 'ip_updated' || typeof event.before?.mac !== 'string') return events;
+  if (event?.type !== 'ip_updated' || event.floating || typeof event.before?.mac !== 'string') return events;
 
   const change = { mac: event.mac ?? null };
-  return [...events, ...others.flatMap((each) => decideUpdate(each.network, each.allocation, change, origin))];
+  const followers = others.filter(({ allocation }) => !allocation.attributes.floating);
+  return [...events, ...followers.flatMap((each) => decideUpdate(each.network, each.allocation, change, origin))];
 }
 
 /** The further addresses of a list, such as `eth0#1`, belong to `eth0`. */

@@ -51,6 +51,28 @@ describe('PATCH of the MAC of an allocation', () => {
     assert.equal(await countOf('both'), 2);
   });
 
+  it('allocation edit NAME changes both addresses of a floating pair', async (t) => {
+    const pair = ['lan --ip 10.1.0.99', 'lan6 --ip fd00:1::99'].map(
+      (at) => `allocate vip -n ${at} --nic vip --floating`,
+    );
+    const { addressesOf } = await start(t, ...pair, 'allocation edit vip -d shop');
+    assert.deepEqual(
+      (await addressesOf('vip')).map(({ description }) => description),
+      ['shop', 'shop'],
+    );
+  });
+
+  it('a new MAC for one address leaves a floating address alone', async (t) => {
+    const nic = `allocate db --nic eth0 --mac ${OTHER}`;
+    const { macsOf } = await start(
+      t,
+      `${nic} -n lan --ip 10.1.0.9`,
+      `${nic} --ip 172.16.0.99 --floating`,
+      `allocation edit 10.1.0.9 --mac ${NEW}`,
+    );
+    assert.deepEqual(await macsOf('db'), [NEW, OTHER]);
+  });
+
   it('a dry run warns of a MAC that another VM has', async (t) => {
     const { id, url, macsOf } = await start(t, `allocate db -n lan --mac ${NEW}`);
     const warnings: string[] = [];
