@@ -1,12 +1,31 @@
 // The commands that change something through the API.
 import assert from 'node:assert/strict';
 import { Client } from '../../../src/client/client.ts';
-import { Cluster } from '../../../src/features/cluster/members/cluster.ts';
-import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.ts';
-import { until } from '../../support/until.ts';
 import type { CommandCase } from './command-site.ts';
-
-type Prepare = NonNullable<CommandCase['prepare']>;
+import {
+  addHosts,
+  addNodeToken,
+  asSignedInUser,
+  clusterOf,
+  declinedAddress,
+  deliveries,
+  driftOf,
+  failedDelivery,
+  failedProposal,
+  followedBy,
+  fragment,
+  grownSubnet,
+  newMachine,
+  propose,
+  proposeAsOther,
+  realizedNetwork,
+  recommended,
+  report,
+  savePlan,
+  strayDevice,
+  stuckSync,
+  syncedSubnet,
+} from './preparations.ts';
 
 const LAN = 'network add 10.1.0.0/24 --name lan --gateway 10.1.0.1';
 const LAN6 = 'network add fd00:1::/64 --name lan6';
@@ -22,115 +41,6 @@ const rowsOf = (count: number) => Array.from({ length: count }, (_, nth) => `vm-
 /** Checks that the secret that the user was shown first is the one that works. */
 const showsValidSecret: CommandCase['verify'] = async ([first], { url }) => {
   await new Client({ server: url, token: first?.stdout.trim() }).tokens.list();
-};
-
-const clusterOf = () => {
-  const membership = new FakeMembership([member('1'), member('2'), member('3')]);
-  return { cluster: new Cluster({ membership, node: '1', name: 'site', ownsMembers: true, ...UNPROBED }) };
-};
-
-const addNodeToken: Prepare = ({ app }) => {
-  const origin = { at: app.clock.now, actor: 'root', request_id: 'join' };
-  app.reducers.apply({
-    type: 'token_added',
-    token: 'token-node3',
-    name: 'node:3',
-    digest: 'd',
-    role: 'admin',
-    ...origin,
-  });
-  return undefined;
-};
-
-/** Leaves two networks in every other /20 of the container, so that its defragmentation has two steps. */
-const fragment: Prepare = async ({ client }) => {
-  for (let third = 16; third < 256; third += 32) {
-    for (const each of [third, third + 2]) await client.networks.add({ cidr: `10.0.${each}.0/24` });
-  }
-  return (await client.recommendations.list()).find(({ kind }) => kind === 'defragment')?.id;
-};
-
-const recommended =
-  (kind: string): Prepare =>
-  async ({ client }) =>
-    (await client.recommendations.list()).find((each) => each.kind === kind)?.id;
-
-/** Registers the agents of hv1 and hv2. */
-const addHosts: Prepare = async ({ client }) => {
-  for (const name of ['hv1', 'hv2']) await client.hosts.report(name, { bindings: [{ networks: ['lan'] }] });
-};
-
-const savePlan: Prepare = async ({ client, run }) => {
-  await run('plan @plan.json --save');
-  return (await client.plans.list())[0]?.id;
-};
-
-/** Lets a provider report a subnet in a network, and returns the key of one of them. */
-const report =
-  (kind: 'network' | 'subnet', cidr = '10.1.0.0/24'): Prepare =>
-  async ({ client }) => {
-    const listings = [
-      { kind: 'network', complete: true, resources: [{ kind: 'network', id: 'n', cidrs: [] }] },
-      {
-        kind: 'subnet',
-        complete: true,
-        resources: [{ kind: 'subnet', id: 's', name: 'web', network: 'n', cidrs: [cidr] }],
-      },
-    ];
-    await client.discovery.push({ provider: 'lab', listings } as Parameters<typeof client.discovery.push>[0]);
-    return (await client.discovery.page({ kind })).rows[0]?.key;
-  };
-
-/** Runs lines after another preparation, whose result they get as `$ID`. */
-const followedBy =
-  (first: Prepare, ...lines: string[]): Prepare =>
-  async (site) => {
-    const id = String(await first(site));
-    for (const line of lines) assert.equal((await site.run(line.replace('$ID', id))).code, 0, line);
-    return id;
-  };
-
-const driftOf =
-  (first: Prepare): Prepare =>
-  async (site) => {
-    await first(site);
-    for await (const { id } of site.client.drift.list()) return id;
-    return assert.fail('no drift');
-  };
-
-/** A linked network whose subnet has grown since. */
-const grownSubnet: Prepare = async (site) => {
-  await followedBy(report('subnet'), 'drift import --apply')(site);
-  return report('subnet', '10.1.0.0/23')(site);
-};
-
-/** A linked network in which an unknown device uses an address. */
-const strayDevice: Prepare = async (site) => {
-  await followedBy(report('subnet'), 'drift import --apply')(site);
-  const resources = [{ kind: 'address', id: 'a', ip: '10.1.0.9', source: 'lease', network: 'n' }] as const;
-  await site.client.discovery.push({
-    provider: 'lab',
-    listings: [{ kind: 'address', complete: true, resources: [...resources] }],
-  });
-};
-
-const syncedSubnet: Prepare = async ({ client, run }) => {
-  await run('provider sync lab');
-  return until('a subnet', async () => (await client.discovery.page({ kind: 'subnet' })).rows[0]?.key);
-};
-
-const propose: Prepare = async (site) => {
-  const key = String(await syncedSubnet(site));
-  return /prop-\w+/.exec((await site.run(`proposal add ${key} --kind tag_subnet --tag a=b --apply`)).stdout)?.[0];
-};
-
-/** Proposes with another token than the command's. */
-const proposeAsOther: Prepare = async (site) => {
-  const observation = String(await syncedSubnet(site));
-  const request = { kind: 'tag_subnet', observation, tags: { a: 'b' }, dry_run: false } as const;
-  await site.client.proposals.propose(request);
-  for await (const { id } of site.client.proposals.list()) return id;
-  return assert.fail('no proposal');
 };
 
 /** The cases that were once done in several requests, or twice. */
@@ -195,6 +105,7 @@ const ADDRESSES: readonly CommandCase[] = [
   { given: [LAN], line: 'host add hv2 --network lan --url https://ippool.example:8443' },
   { given: DUAL, prepare: addHosts, line: 'host declare-dead hv1 --force' },
   { given: [LAN], prepare: followedBy(addHosts, 'host declare-dead hv2 --force'), line: 'host delete hv2' },
+  { given: [LAN], prepare: newMachine, line: 'host replace hv1 --force' },
   { given: DUAL, prepare: addHosts, line: 'fenced-group set ha --hosts hv1,hv2 --vms web1' },
   {
     given: [...DUAL, 'allocate web2'],
@@ -260,6 +171,12 @@ const SERVICE: readonly CommandCase[] = [
   { given: ['tenant set acme --vrf blue'], line: 'tenant delete acme' },
   { line: 'webhook add https://hooks.example.com/a' },
   { given: ['webhook add https://hooks.example.com/a'], line: 'webhook remove https://hooks.example.com/a' },
+  {
+    options: () => ({ webhookAllow: ['127.0.0.1'] }),
+    prepare: failedDelivery,
+    line: 'webhook resend $ID',
+    verify: () => assert.equal(deliveries.length, 1),
+  },
   { line: 'cluster add-node 4 10.0.0.4:5001', options: clusterOf },
 ];
 
@@ -269,6 +186,7 @@ const CLOUDS: readonly CommandCase[] = [
   { given: ['account set aws:1'], line: 'account delete aws:1' },
   { given: [PROVIDER], line: 'provider add lab --set subnets=2' },
   { given: [PROVIDER], line: 'provider sync lab' },
+  { given: [PROVIDER], prepare: stuckSync, line: 'provider cancel lab' },
   { given: [PROVIDER], line: 'provider limits lab --per-hour 5' },
   { given: [PROVIDER], line: 'provider freeze lab' },
   { given: [PROVIDER, 'provider freeze lab'], line: 'provider unfreeze lab' },
@@ -289,6 +207,7 @@ const CLOUDS: readonly CommandCase[] = [
   { prepare: report('subnet'), line: 'drift import --apply' },
   { prepare: strayDevice, line: 'drift decline --apply' },
   { prepare: strayDevice, line: 'drift adopt --apply' },
+  { prepare: declinedAddress, line: 'drift release --apply' },
   { given: [LAN], prepare: report('subnet'), line: 'drift link --apply' },
   { prepare: driftOf(grownSubnet), line: 'drift correct $ID --apply' },
   { prepare: driftOf(grownSubnet), line: 'drift unlink $ID --apply' },
@@ -311,6 +230,24 @@ const CLOUDS: readonly CommandCase[] = [
     prepare: syncedSubnet,
     line: `${words} --realize --provider lab --apply`,
   })),
+  {
+    given: [`${PROVIDER} --set subnets=1`, 'policy set lab --provider lab --may-delete subnet-1-1-1'],
+    prepare: syncedSubnet,
+    line: 'drift delete-subnet --apply',
+  },
+  {
+    given: [PROVIDER],
+    prepare: followedBy(syncedSubnet, 'drift import --apply', 'network update 10.1.0.0/27 --labels team=web'),
+    line: 'drift tag-subnet --apply',
+  },
+  { given: [PROVIDER], prepare: realizedNetwork, line: 'network decommission app --apply' },
+  {
+    given: [PROVIDER, 'policy set lab --provider lab --approvals two'],
+    options: asSignedInUser,
+    prepare: proposeAsOther,
+    line: 'proposal approve $ID --apply',
+  },
+  { given: [PROVIDER], prepare: failedProposal, line: 'proposal retry $ID --apply' },
   { given: [PROVIDER], prepare: propose, line: 'proposal comment $ID --text fine' },
   { given: [PROVIDER], prepare: propose, line: 'proposal withdraw $ID' },
   { given: [PROVIDER], prepare: proposeAsOther, line: 'proposal reject $ID --reason no' },
