@@ -21,6 +21,8 @@ export interface Command {
   readonly surplusOperandError?: string;
   /** What to do instead, by a flag that users try but that the command lacks. */
   readonly unknownFlagHints?: Readonly<Record<string, string>>;
+  /** What to do after a lost answer, if a plain repetition could do harm. */
+  readonly afterLostAnswer?: string;
   /** Hides the command from the help text. Such a command is called only by ippool's own scripts and units. */
   readonly isHidden?: true;
   /** A one-line description that begins with a verb. */

@@ -42,7 +42,7 @@ export function exitCodeOf(error: unknown): number {
 }
 
 const LOST_ANSWER =
-  'the answer was lost, so the change may have been made, but not half of it. Check that the service is running, and repeat the command';
+  'the answer was lost, so the change may have been made, but not half of it. Check that the service is running, and';
 
 interface ErrorFormat {
   readonly isJson: boolean;
@@ -91,7 +91,8 @@ function lineOf(error: unknown, { command, remedy = 'check that the service is r
   }
   if (error instanceof Unreachable) {
     if (error.cause instanceof TlsError) return oneLine(error.message);
-    return oneLine(`${error.message}: ${error.isAnswerLost ? LOST_ANSWER : remedy}`);
+    const repetition = `${LOST_ANSWER} ${command?.afterLostAnswer ?? 'repeat the command'}`;
+    return oneLine(`${error.message}: ${error.isAnswerLost ? repetition : remedy}`);
   }
   if (error instanceof PoolError) return oneLine(error.message);
   return error instanceof Error ? (error.stack ?? error.message) : String(error); // any other error is a bug, so print its stack

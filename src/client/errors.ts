@@ -43,10 +43,15 @@ export class Unreachable extends Error {
   }
 }
 
-/** Whether the connection or a proxy has lost the response to a change. */
+/** Whether the connection or a proxy has lost the response to a change. Proxies differ in the status with which they report that. */
 export function isLostAnswer(error: unknown): boolean {
   if (error instanceof Unreachable) return error.isAnswerLost;
-  return error instanceof ApiError && error.code === 'unknown' && (error.status === 502 || error.status === 504);
+  return error instanceof ApiError && error.code === 'unknown' && error.status >= 500;
+}
+
+/** Whether the service has judged a request and refused it. After any other error, an earlier attempt may have succeeded. */
+export function isRefusal(error: unknown): boolean {
+  return error instanceof ApiError && error.status < 500 && error.status !== 429;
 }
 
 /** Whether a change may have been made although it has failed. A database that does not answer may have stored it too. */

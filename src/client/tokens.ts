@@ -1,5 +1,5 @@
 import type { NewToken, Tenant, TenantRequest, Token, TokenRequest } from '../api/schemas/tokens.ts';
-import { ApiError, Unreachable } from './errors.ts';
+import { ApiError, isRefusal, Unreachable } from './errors.ts';
 import type { Transport } from './transport.ts';
 
 /** Tokens, selected by ID or name, and their tenants. A secret is returned only once, by the call that creates it. */
@@ -16,7 +16,7 @@ export class TokensClient {
 
   /** With your own `secret`, it is safe to repeat. */
   create(request: TokenRequest): Promise<NewToken> {
-    return withOwnSecret(request.secret ?? undefined, (call) =>
+    return withOwnSecret(this.#transport, request.secret ?? undefined, (call) =>
       this.#transport.json('POST /api/v1/tokens', { ...call, body: request }),
     );
   }
@@ -26,7 +26,7 @@ export class TokensClient {
    * @param secret the new secret, if you have generated it; the call is then safe to repeat
    */
   rotate(token: string, graceSeconds = 0, secret?: string): Promise<NewToken> {
-    return withOwnSecret(secret, (call) =>
+    return withOwnSecret(this.#transport, secret, (call) =>
       this.#transport.json('POST /api/v1/tokens/{token}/rotate', {
         ...call,
         params: { token },
@@ -62,6 +62,7 @@ interface SecretCall {
  * is then refused, and only the new secret can get the result.
  */
 async function withOwnSecret(
+  transport: Transport,
   secret: string | undefined,
   send: (call: SecretCall) => Promise<NewToken>,
 ): Promise<NewToken> {
@@ -71,8 +72,8 @@ async function withOwnSecret(
   } catch (error) {
     if (!(error instanceof ApiError) || error.status !== 401) throw error;
     return send({ isRepeatable: true, headers: { Authorization: `Bearer ${secret}` } }).catch((second: unknown) => {
-      if (second instanceof Unreachable) throw new Unreachable(second.server, second.cause, true);
-      throw second instanceof ApiError && second.status < 500 ? error : second;
+      if (isRefusal(second)) throw error;
+      throw new Unreachable(transport.server, second instanceof Unreachable ? second.cause : second, true);
     });
   }
 }

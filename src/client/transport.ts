@@ -1,5 +1,5 @@
 import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endpoints.ts';
-import { ApiError, isLostAnswer, Unreachable } from './errors.ts';
+import { ApiError, isLostAnswer, isRefusal, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { type Retrier, retrierFor } from './retry.ts';
 import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
@@ -321,12 +321,12 @@ export class Transport {
   }
 }
 
-/** Repeats an attempt whose answer is lost. If the service is then unreachable, the first error is the one that tells what may be done. */
+/** Repeats an attempt whose answer is lost. If that gets no verdict either, only the first error tells that the change may be done. */
 function withResend<T>(attempt: () => Promise<T>): Promise<T> {
   return attempt().catch((first: unknown) => {
     if (!isLostAnswer(first)) throw first;
     return attempt().catch((second: unknown) => {
-      throw second instanceof ApiError && second.status < 500 ? second : first;
+      throw isRefusal(second) ? second : first;
     });
   });
 }

@@ -221,6 +221,7 @@ const replace: Command = {
   help: 'Accept the new machine that reports under the name of a host',
   flags: [{ name: 'force', kind: 'switch', help: 'Even if the previous machine has reported recently' }],
   examples: ['host replace hv7'],
+  afterLostAnswer: 'repeat the command only if the new machine is still refused, or it may accept the old one again',
   run: async (context) => {
     const { input, client } = context;
     const host = await (await client()).hosts.replace(input.operand ?? '', { force: input.on('force') });

@@ -68,6 +68,7 @@ export const reconcile: Command = {
     { name: 'force', kind: 'switch', help: 'Accept a list that is empty, lacks most VMs, or lacks a whole host' },
     ...viewFlags(MISSING.columns).filter(({ name }) => name !== 'watch'),
   ],
+  afterLostAnswer: 'repeat the command with a fresh list, because a second run releases what the first has marked',
   flagGroups: { Filters: ['network', 'vrf', 'vm-prefix', 'tag'] },
   examples: [
     'reconcile --live vms.txt --host hv7',

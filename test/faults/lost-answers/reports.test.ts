@@ -1,8 +1,12 @@
 // What a command tells its user when the service stops answering.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, request as forward } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import { addressesIn, type CommandSite, siteFor } from './command-site.ts';
+import { newMachine } from './preparations.ts';
 import { type Loss, LossyProxy } from './proxy.ts';
 
 const FIRST_ANSWER: Loss = { part: 'response', nth: 1, isOutage: true };
@@ -17,6 +21,47 @@ async function runCutOff(t: TestContext, site: CommandSite, line: string, loss: 
   assert.notEqual(result.code, 0);
   return result;
 }
+
+/** Starts a front for a site. Its nth change is `done`, is done but `lost`, is `hidden` behind a proxy's 503, or is refused with a status. */
+async function frontOf(t: TestContext, { app, url }: CommandSite, fates: readonly (string | number)[]) {
+  let changes = 0;
+  const server = createServer((request, response) => {
+    const fate = request.method === 'GET' ? 'done' : (fates[changes++] ?? 'done');
+    if (fate === 'done') return void app.handler(request, response);
+    if (typeof fate === 'number') {
+      const body = { error: 'Not now', code: fate === 429 ? 'rate_limited' : 'not_ready', status: fate, details: {} };
+      return void response.writeHead(fate, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+    }
+
+    const { method, headers } = request;
+    const end = () => (fate === 'lost' ? response.destroy() : response.writeHead(503).end('upstream reset'));
+    request.pipe(
+      forward(`${url}${request.url ?? ''}`, { method, headers, agent: false }, (answer) =>
+        answer.resume().on('end', end),
+      ),
+    );
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+describe("token rotate of the caller's own token", () => {
+  for (const fates of [['lost', 429], ['lost', 'done', 429], ['lost', 'done', 503], ['hidden']]) {
+    it(`prints the secret that works if its requests are: ${fates.join(', ')}`, async (t) => {
+      const site = await siteFor(t, {});
+      const { stdout } = await site.run('token rotate root -q', await frontOf(t, site, fates));
+      assert.equal((await new Client({ server: site.url, token: stdout.trim() }).tokens.list()).length, 2);
+    });
+  }
+
+  it('prints no secret if the token is refused', async (t) => {
+    const site = await siteFor(t, { given: ['token revoke root'] });
+    const { stdout, stderr } = await site.run('token rotate root -q');
+    assert.equal(stdout, '');
+    assert.match(stderr, /unauthorized/);
+  });
+});
 
 describe('a command that is cut off', () => {
   it('allocate --from prints the rows that are done, and says where the others begin', async (t) => {
@@ -56,6 +101,18 @@ describe('a command that is cut off', () => {
 
     assert.notEqual((await site.run('token list')).code, 0);
     assert.equal((await new Client({ server: site.url, token: stdout.trim() }).tokens.list()).length, 2);
+  });
+
+  it('reconcile asks for a fresh list, because the same list would confirm its own marks', async (t) => {
+    const site = await siteFor(t, { given: ['allocate a', 'allocate b', 'allocate c'], files: { live: 'a\nb\n' } });
+    const { stderr } = await runCutOff(t, site, 'reconcile --live @live --grace 0 --apply', FIRST_ANSWER);
+    assert.match(stderr, /repeat the command with a fresh list/);
+  });
+
+  it('host replace advises no blind repetition, which could accept the old machine again', async (t) => {
+    const site = await siteFor(t, { given: ['network add 10.1.0.0/24 --name lan'], prepare: newMachine });
+    const { stderr } = await runCutOff(t, site, 'host replace hv1 --force', FIRST_ANSWER);
+    assert.match(stderr, /only if the new machine is still refused/);
   });
 
   it('webhook add prints the secret that the webhook has', async (t) => {
