@@ -17,10 +17,10 @@ const LABELS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Matches the parentheses in which a remedy is spelled as a route, a JSON field, or a flag. The remedy's words come before them. */
-const SPELLING = / \((?=[^()]*(?:\b(?:GET|POST|PUT|PATCH|DELETE) |\?\w+=|"\w+":|--[a-z]))[^()]*\)/g;
+const SPELLING: Readonly<RegExp> = / \((?=[^()]*(?:\b(?:GET|POST|PUT|PATCH|DELETE) |\?\w+=|"\w+":|--[a-z]))[^()]*\)/g;
 
 /** Matches the ID of a network, and the name or the CIDR that some messages add. An ID in a command must stay. */
-const NETWORK_ID = /(?<!\bippool [\w -]*)\b(net-[\da-z]{8})\b(?: \(([\w.:/-]+)\))?/g;
+const NETWORK_ID: Readonly<RegExp> = /(?<!\bippool [\w -]*)\b(net-[\da-z]{8})\b(?: \(([\w.:/-]+)\))?/g;
 
 /** Returns the IDs of the networks that {@link errorTextOf} needs a name for. */
 export function unnamedNetworksIn(error: unknown): string[] {
@@ -30,8 +30,9 @@ export function unnamedNetworksIn(error: unknown): string[] {
 
 /** @param titleOf returns the name or the CIDR of the network with an ID, if it is known */
 export function errorTextOf(error: unknown, titleOf: (id: string) => string | undefined): string {
-  if (!(error instanceof ApiError))
+  if (!(error instanceof ApiError)) {
     return error instanceof Error ? error.message : 'The page has failed: load it again';
+  }
   return rewordedTextOf(error).replaceAll(NETWORK_ID, (_, id: string, name?: string) => name ?? titleOf(id) ?? id);
 }
 

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { stripVTControlCharacters } from 'node:util';
 import type { AuditEntry, NetworkAllocation, Tenure } from '../../src/client/client.ts';
-import { listen } from '../../src/server/http/server/server.ts';
 import { ippool } from './in-process.ts';
 import { served } from './served.ts';
 

@@ -57,7 +57,8 @@ describe('a secret that the console shows once', () => {
     const { page, form, secret, clientWith } = await createFirstToken(t);
     await form.submit('Done');
     const context = await page.context().browser().newContext();
-    const [first, second] = [await context.newPage(), await context.newPage()];
+    const first = await context.newPage();
+    const second = await context.newPage();
     await first.goto(page.url());
     await loginPage(first).signIn(secret);
     await accessPage(first).pressIn('root', 'Replace');

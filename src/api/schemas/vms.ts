@@ -98,7 +98,7 @@ const NAMES = {
   aliases: REQUESTED_ALLOCATION_METADATA.aliases,
   alias_changes: ALIAS_CHANGES,
   ptr: REQUESTED_ALLOCATION_METADATA.ptr,
-};
+} as const;
 
 const Expected = Type.Object(
   {

@@ -1,4 +1,4 @@
-import { printParseErrorCode, visit } from 'jsonc-parser';
+import { type ParseErrorCode, printParseErrorCode, visit } from 'jsonc-parser';
 import { PoolError } from '../errors.ts';
 import { quotedExcerpt } from './file-error.ts';
 
@@ -31,7 +31,7 @@ export function throwSyntaxError(text: string, file: string): never {
     throw new PoolError('usage', `${file} is not valid JSON: ${problem}`, { field: 'FILE' });
   };
 
-  const onError = (code: number, offset: number, _: number, line: number, column: number): never => {
+  const onError = (code: ParseErrorCode, offset: number, _: number, line: number, column: number): never => {
     if (offset === text.length) refuse(text.trim() === '' ? 'it is empty' : 'it ends too early');
     const position = `${text.includes('\n') ? `line ${line + 1}, ` : ''}column ${column + 1}`;
     return refuse(`${problemAt(text, offset, printParseErrorCode(code))} (${position})`);

@@ -98,7 +98,7 @@ export const networkCarve: Command = {
     const vrf = input.text('vrf');
     const carve = async (idempotencyKey: string | undefined) =>
       (await client()).networks.carve(operand, request, { vrf, idempotencyKey });
-    const carved = await (request.name === undefined
+    const carved = await (input.text('name') === undefined
       ? withIdempotencyKey(context, carve)
       : carve(idempotencyKeyOf(input)));
 

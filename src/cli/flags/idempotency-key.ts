@@ -22,8 +22,9 @@ export async function withIdempotencyKey<T>(
 
   const key = crypto.randomUUID();
   return change(key).catch((error: unknown) => {
-    if (mayHaveTakenEffect(error))
+    if (mayHaveTakenEffect(error)) {
       out.warn(`To repeat this command without doing it twice, add --idempotency-key ${key}`);
+    }
     throw error;
   });
 }

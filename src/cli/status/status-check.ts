@@ -104,7 +104,7 @@ async function agentTokenAlarm({ input, env, client }: Context, error: unknown):
 
 /** Returns the alarms of the site or, with the token of this host's agent, those of this host. */
 async function askService(
-  { input, out, env, client }: Context,
+  { input, env, client }: Context,
   ignored: readonly string[],
   local: readonly Alarm[],
 ): Promise<Alarm[]> {

@@ -43,7 +43,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
 import { affectedWithNic, othersOfNic, withFollowingMac } from './nic-addresses.ts';
 import type { Core } from '../engine/core.ts';
-import { affectedByAll, type Selection, selectionOf } from './selection.ts';
+import { affectedByAll, type VmSelection, vmSelectionOf } from './selection.ts';
 import { decideMacWish } from './wishes.ts';
 
 export type { AllocationOutcome } from './allocation-request.ts';
@@ -211,7 +211,7 @@ export class Allocations {
       return { networks: [network], owners: subject === undefined ? [] : [subject] };
     };
 
-    const find = (): Selection => {
+    const find = (): VmSelection => {
       const { network } = this.#forwarding.resolve(scope, request, findOwn);
       const allocation = this.#visibility.ofOwner(scope, network, calledOwner(network, owner));
       if (!allocation) throw notFoundError({ network: network.id, vm_id: owner.vm_id });
@@ -255,7 +255,7 @@ export class Allocations {
     return this.#release(scope, () => [required(this.#byId(scope, id), precondition)], host);
   }
 
-  /** Releases an allocation and others of its VM, all or none. @throws PoolError as {@link releaseById} and {@link selectionOf} */
+  /** Releases an allocation and others of its VM, all or none. @throws PoolError as {@link releaseById} and {@link vmSelectionOf} */
   releaseSelected(scope: Scope, id: string, also: readonly string[], host?: string): Promise<LocatedAllocation> {
     return this.#release(scope, () => this.#selected(scope, id, also), host);
   }
@@ -302,7 +302,7 @@ export class Allocations {
     });
   }
 
-  /** Changes an allocation and others of its VM alike. @param spec has no MAC @throws PoolError as {@link update} and {@link selectionOf} */
+  /** Changes an allocation and others of its VM alike. @param spec has no MAC @throws PoolError as {@link update} and {@link vmSelectionOf} */
   updateSelected(scope: Scope, id: string, also: readonly string[], spec: AttributesSpec): Promise<LocatedAllocation> {
     return this.#commitSelected(scope, id, also, (selection, origin) => ({
       events: selection.flatMap((each) =>
@@ -334,7 +334,7 @@ export class Allocations {
     scope: Scope,
     id: string,
     also: readonly string[],
-    decide: (selection: Selection, origin: Origin) => Pick<Decision<unknown>, 'events' | 'confirmed'>,
+    decide: (selection: VmSelection, origin: Origin) => Pick<Decision<unknown>, 'events' | 'confirmed'>,
   ): Promise<LocatedAllocation> {
     const find = () => this.#selected(scope, id, also);
     const affected = () => affectedByAll(find());
@@ -346,10 +346,10 @@ export class Allocations {
     });
   }
 
-  #selected(scope: Scope, id: string, also: readonly string[]): Selection {
+  #selected(scope: Scope, id: string, also: readonly string[]): VmSelection {
     const first = this.#byId(scope, id);
     const others = [...new Set(also)].filter((other) => other !== id).map((other) => this.#byId(scope, other));
-    return selectionOf(first, others);
+    return vmSelectionOf(first, others);
   }
 
   /** Returns the allocation with an ID. @throws PoolError `allocation_not_found` */
@@ -376,7 +376,7 @@ export class Allocations {
 
   async #release(
     scope: Scope,
-    find: () => Selection,
+    find: () => VmSelection,
     host = scope.host,
     affected = () => affectedByAll(find()),
     decideMore?: (released: LocatedAllocation, origin: Origin) => PoolEvent[],

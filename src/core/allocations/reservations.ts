@@ -177,8 +177,9 @@ export class Reservations {
 /** Returns what an earlier request with the same idempotency key has reserved. @throws PoolError if that is another range */
 function findReserved(network: Network, id: string, { range }: ReservationSpec): Reservation | undefined {
   const found = network.reservations.get(id);
-  if (!found || (found.first === range.first - network.origin && found.last === range.last - network.origin))
+  if (!found || (found.first === range.first - network.origin && found.last === range.last - network.origin)) {
     return found;
+  }
 
   const text = `Idempotency-Key is already used by reservation ${id}, which has other addresses: choose another`;
   throw new PoolError('invalid_request', text, { field: 'Idempotency-Key' });

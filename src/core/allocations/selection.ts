@@ -4,10 +4,10 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import { type Affected, affectedBy } from '../engine/commit/decision.ts';
 
 /** The allocation that a request is about, followed by the others that it names. */
-export type Selection = readonly [LocatedAllocation, ...LocatedAllocation[]];
+export type VmSelection = readonly [LocatedAllocation, ...LocatedAllocation[]];
 
 /** @throws PoolError `invalid_request` unless all belong to one VM */
-export function selectionOf(first: LocatedAllocation, others: readonly LocatedAllocation[]): Selection {
+export function vmSelectionOf(first: LocatedAllocation, others: readonly LocatedAllocation[]): VmSelection {
   const { vm_id } = first.allocation;
   const stranger = others.find(({ allocation }) => vm_id === '' || allocation.vm_id !== vm_id);
   if (!stranger) return [first, ...others];
@@ -16,7 +16,7 @@ export function selectionOf(first: LocatedAllocation, others: readonly LocatedAl
   throw invalid('also', `${ips.join(' and ')} do not belong to one VM; send a request for each`);
 }
 
-export function affectedByAll(selection: Selection): Affected {
+export function affectedByAll(selection: VmSelection): Affected {
   const all = selection.map((located) => affectedBy(() => located)());
   return {
     networks: [...new Set(all.flatMap(({ networks }) => networks))],

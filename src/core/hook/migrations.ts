@@ -11,7 +11,7 @@ import type { HostWait } from '../host-lists/host-wait.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import type { RosterDispute } from '../roster/events.ts';
-import { MovedGuests } from '../roster/moved-guests.ts';
+import { MovedGuests } from '../host-lists/moved-guests.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
 import { recordOf } from './records.ts';
 

@@ -5,7 +5,7 @@ import { addressesWithId, hostsOfVm } from '../engine/scope/vm-identity.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { guestIdOf, outlivesDomain } from '../pool/owner/link.ts';
-import { MovedGuests } from '../roster/moved-guests.ts';
+import { MovedGuests } from './moved-guests.ts';
 import { factKey, type ListFact, recordedPlaceOf } from './facts.ts';
 import type { ReceivedList } from './list.ts';
 import { skipTestOf } from './other-programs.ts';

@@ -30,8 +30,9 @@ export function revisionHeader(revisions: Revisions): Middleware {
       // The revision is read last, because the response may reflect events that arrived during the request.
       const scope = ctx.state.scope as Scope | undefined;
       if (scope && !isLimited(scope)) ctx.set(REVISION_HEADER, String(revisions.revision));
-      if (scope?.catchUp?.isStale || (ctx.method === 'GET' && !revisions.health().writable))
+      if (scope?.catchUp?.isStale || (ctx.method === 'GET' && !revisions.health().writable)) {
         ctx.append('Warning', STALE);
+      }
     }
   };
 }

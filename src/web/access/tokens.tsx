@@ -41,7 +41,7 @@ export function TokensTab({ client, live, route }: PageProps) {
       cell: ({ name, expires_at }) => (
         <>
           {name}{' '}
-          {expires_at !== null && Date.parse(expires_at) <= Date.now() && <small class="pill alarm">Expired</small>}
+          {expires_at !== null && new Date(expires_at) <= new Date() && <small class="pill alarm">Expired</small>}
         </>
       ),
     },

@@ -83,8 +83,9 @@ export const providerAdd: Command = {
     const { providers } = await client();
     const provider = await providers.set(request, mergingOf(input)).catch((error: unknown) => {
       const field = error instanceof ApiError ? error.details.field : undefined;
-      if (field === 'type' && !request.type)
+      if (field === 'type' && !request.type) {
         throw missingInputError('the provider type', 'provider add lab --type fake');
+      }
       throw field === 'reclaim.hosts' && !hosts ? idleGrace : error;
     });
 

@@ -7,7 +7,6 @@ import type { IpAdopted, IpAllocated, IpUpdated, NetworkUpdated, PoolEvent } fro
 import { outlivesDomain } from '../../../core/pool/owner/link.ts';
 import type { NetworkSettings } from '../../../core/pool/network/network-settings.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { PoolSettings } from '../../../core/pool/network/pool-settings.ts';
 import { isOneAddress } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';

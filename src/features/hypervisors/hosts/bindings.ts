@@ -55,12 +55,14 @@ export function resolveBinding(
   for (const text of texts ?? []) {
     const network = visibility.findNetwork(scope, text, vrf) ?? findResized(visibility, scope, { text, vrf }, served);
     if (network && parseCidr(text)) namedByCidr.push(network.id);
-    if (network) wanted.add(network);
-    else
+    if (network) {
+      wanted.add(network);
+    } else {
       note(
         `Network ${text} not found in the VRF ${vrf}: add it, or correct the settings of the agent`,
         ...(parseCidr(text) ? [text] : []),
       );
+    }
   }
 
   // The loop also visits the networks that it adds. An aborted renumbering counts too, because some VMs may already have moved.

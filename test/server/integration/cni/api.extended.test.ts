@@ -315,8 +315,9 @@ describe('the CNI routes', () => {
 
   it('CNI GC spares the containers of another machine with the same name, unless the configuration names that host', async () => {
     const site = await start();
-    for (const caller of [{ id: 'own', machine: '1' }, { id: 'twin', machine: '2' }, { id: 'older' }])
+    for (const caller of [{ id: 'own', machine: '1' }, { id: 'twin', machine: '2' }, { id: 'older' }]) {
       await site.add(caller);
+    }
     const config = { 'cni.dev/valid-attachments': [] };
 
     await site.call('GC', { machine: '1', config });

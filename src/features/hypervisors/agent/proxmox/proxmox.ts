@@ -95,8 +95,9 @@ export async function startProxmox({ agent, log, PATH }: ProxmoxOptions): Promis
     'POST /proxmox/post-stop': settle,
     'POST /proxmox/ipconfig': command(async (guest, cluster, isOutdated) => {
       // Such a hookscript would pass the warnings to `qm set`.
-      if (isOutdated)
+      if (isOutdated) {
         throw new Error('This hookscript is too old. Run ippool setup proxmox, and use the one that it installs');
+      }
       const warnings: string[] = [];
       const args = await hooks.ipconfig(guest, cluster, (text) => warnings.push(`warning: ${text}\n`));
       return [...warnings, args].join('');

@@ -3,9 +3,9 @@ import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
-import type { HostReporter } from './events.ts';
-import { areRelated } from './realm.ts';
-import type { Roster } from './roster.ts';
+import type { HostReporter } from '../roster/events.ts';
+import { areRelated } from '../roster/realm.ts';
+import type { Roster } from '../roster/roster.ts';
 
 /** What the other hosts' hooks say about the guests that are recorded for one host. */
 export class MovedGuests {
