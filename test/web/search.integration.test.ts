@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { BlockList, isIPv4 } from 'node:net';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, type TestContext } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Client, type NetworkAllocation } from '../../src/client/client.ts';
 import { take } from '../../src/web/lists.ts';
@@ -8,6 +8,7 @@ import { openPage, startChromium } from '../support/programs/chromium.ts';
 import { type Server, startServer } from '../support/server.ts';
 import { eventually } from '../support/until.ts';
 import { addHookSite } from './hook-site.ts';
+import { openNewSite } from './new-site.ts';
 import { palette } from './pages/palette.ts';
 import { tablePage } from './pages/table.ts';
 
@@ -152,18 +153,6 @@ describe("the console's search, on a site with 1,477 VMs", () => {
     assert.deepEqual(problems, []);
   });
 
-  it('Enter in Ctrl-K opens the match of the whole text, even if the results of its beginning are still shown', async () => {
-    const { page } = await open('#/');
-    const { type, option } = palette(page);
-    await type('vm-1');
-    await option('All matching VMs').waitFor();
-    const held = Promise.withResolvers();
-    await page.route(/search=vm-12/, async (route) => held.promise.then(() => route.continue()));
-    await page.keyboard.type('2\n');
-    held.resolve(undefined);
-    await page.waitForURL(/#\/vms\/vm-12$/);
-  });
-
   it('a user sorts the VMs by address, copies the address of one, and returns to the same list', async () => {
     const { page, problems } = await open('#/vms?text=10.10.2.');
     const { press, rows } = tablePage(page);
@@ -208,5 +197,36 @@ describe("the console's search, on a site with 1,477 VMs", () => {
     assert.equal(await page.locator('.why-verdict').innerText(), "No problem in ippool's records.");
     assert.match(await page.locator('.why').innerText(), /DHCP\s+ippool runs no DHCP/);
     assert.doesNotMatch(await page.locator('main').innerText(), /anonymous|Unnamed NIC|Last seen|dnsmasq/);
+  });
+});
+
+describe('Enter in Ctrl-K', () => {
+  async function openWith(t: TestContext, names: readonly string[]) {
+    const { client, page } = await openNewSite(t, '#/api');
+    for (const name of names) await client.allocations.create({ network: 'default', vm_id: name, hostname: name });
+    await page.getByRole('heading', { level: 1 }).waitFor();
+    const opened = async () => {
+      await page.waitForURL(/#\/(?:vms|networks)/);
+      return new URL(page.url()).hash;
+    };
+    return { client, page, opened, ...palette(page) };
+  }
+
+  it('opens the match of the whole text, even if the results of its beginning are still shown', async (t) => {
+    const { page, type, option, opened } = await openWith(t, ['s1', 's12']);
+    await type('s1');
+    await option('s12').waitFor();
+    await page.route(/search=s12/, (route) => typed.then(() => route.continue()));
+    const typed = page.keyboard.type('2\n');
+    await typed;
+    assert.equal(await opened(), '#/vms/s12');
+  });
+
+  it('opens the VM with exactly that name, however many networks and VMs contain the name', async (t) => {
+    const others = Array.from({ length: 9 }, (_, nth) => `dns12-${nth}`);
+    const { client, type, opened } = await openWith(t, [...others, 's12']);
+    await client.networks.add({ name: 'hosts12', cidr: '10.12.0.0/24' });
+    await type('S12\n');
+    assert.equal(await opened(), '#/vms/s12');
   });
 });

@@ -27,7 +27,10 @@ export function matching(entries: readonly PaletteEntry[], text: string): Palett
   return found.sort((a, b) => Number(isFirst(b)) - Number(isFirst(a)));
 }
 
-/** Searches networks, VMs, allocations that have no VM, and unrecorded devices. A list that is cut ends with a link to all its matches. */
+/**
+ * Searches networks, VMs, allocations that have no VM, and unrecorded devices. A list that is cut ends with a link to all its matches.
+ * Whatever has exactly that name comes first, because Enter opens the first entry.
+ */
 export async function findEntries(client: Client, search: string): Promise<PaletteEntry[]> {
   const [networks, vms, allocations, { devices = [] }] = await Promise.all([
     client.networks.page({ search, tree: true, limit: SHOWN }),
@@ -36,12 +39,16 @@ export async function findEntries(client: Client, search: string): Promise<Palet
     client.search(search, { limit: SHOWN + 1, devices: true }),
   ]);
 
+  // The VM with that name may be among those that were left out.
+  const named = vms.next === undefined ? [] : (await client.vms.page({ name: search }, { limit: SHOWN })).rows;
+  const shownVms = [...named, ...vms.rows.filter(({ vm_id }) => !named.some((each) => each.vm_id === vm_id))];
+
   const more = ({ next }: Page<unknown>, page: string, what: string, note = `only the first ${SHOWN} are shown`) => {
     const href = linkTo(page, undefined, { text: search });
     return next === undefined ? [] : [{ kind: 'page' as const, title: `All matching ${what}`, note, href }];
   };
 
-  return [
+  const entries = [
     ...networks.rows.map(({ id, kind, cidr, name, vlan, vrf }) => ({
       kind,
       title: networkTitleOf({ cidr, name, vlan }),
@@ -49,7 +56,7 @@ export async function findEntries(client: Client, search: string): Promise<Palet
       href: linkTo('networks', id),
     })),
     ...more(networks, 'networks', 'networks'),
-    ...vms.rows.map(vmEntryOf),
+    ...shownVms.slice(0, SHOWN).map(vmEntryOf),
     ...more(vms, 'vms', 'VMs'),
     ...allocations.rows
       .filter(({ vm_id }) => vm_id === null)
@@ -68,6 +75,9 @@ export async function findEntries(client: Client, search: string): Promise<Palet
       href: linkTo('networks', network_id, { text: index < SHOWN ? ip : search }),
     })),
   ];
+
+  const isExact = ({ title }: PaletteEntry) => title.toLowerCase() === search.toLowerCase();
+  return entries.sort((a, b) => Number(isExact(b)) - Number(isExact(a)));
 }
 
 function vmEntryOf({ vm_id, hostname, host, nics }: Vm): PaletteEntry {
