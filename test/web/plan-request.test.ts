@@ -4,6 +4,16 @@ import type { Network } from '../../src/api/schemas/networks.ts';
 import { planRequestOf } from '../../src/web/plans/request.ts';
 import { startSite } from '../support/site.ts';
 
+it("a suggested name differs from the plan's, which its new container gets", async () => {
+  const { post } = await startSite();
+  const request = planRequestOf({ container: '10.1.0.0/16', name: 'lab' }, [{ purpose: 'lab', min_hosts: '10' }]);
+  const { body } = await post<{ blocks?: { name: string }[] }>('/plans', request);
+  assert.deepEqual(
+    body.blocks?.map(({ name }) => name),
+    ['lab', 'lab2'],
+  );
+});
+
 it('the networks of a plan from the console have names, a gateway, and a sticky period of a day', async () => {
   const { post, get } = await startSite();
   const rows = [

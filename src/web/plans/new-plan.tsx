@@ -30,7 +30,7 @@ export function NewPlan({ client }: PageProps) {
   const [isSaving, setSaving] = useState(false);
 
   const request = { ...planRequestOf(texts, rows), strategy };
-  const names = suggestedNamesOf(rows);
+  const names = suggestedNamesOf(rows, texts.name);
   const key = JSON.stringify(request);
   const plan = preview?.of === key ? preview.plan : undefined;
 

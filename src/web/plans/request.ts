@@ -14,7 +14,7 @@ export function planRequestOf(texts: Texts, rows: readonly Texts[]): PlanRequest
     return values.length === 0 ? [] : [{ [dimension]: values }];
   });
 
-  const suggested = suggestedNamesOf(rows);
+  const suggested = suggestedNamesOf(rows, name);
   const requirements = rows.map(({ purpose = '', name: typed = '', ...numbers }, index) => ({
     purpose: purpose.trim(),
     name: typed.trim() || (suggested[index] ?? ''),
@@ -34,9 +34,13 @@ export function planRequestOf(texts: Texts, rows: readonly Texts[]): PlanRequest
   };
 }
 
-/** Returns a name for each requirement, made from its purpose. The second `web` is `web2`, because the copies of the first are `web-1`, … */
-export function suggestedNamesOf(rows: readonly Texts[]): string[] {
-  const used = new Set(rows.map(({ name = '' }) => name.trim()));
+/**
+ * Returns a name for each requirement, made from its purpose. The second `web` is `web2`, because the copies of the first are `web-1`, …
+ *
+ * @param planName is avoided, because a new container gets it
+ */
+export function suggestedNamesOf(rows: readonly Texts[], planName = ''): string[] {
+  const used = new Set([planName.trim(), ...rows.map(({ name = '' }) => name.trim())]);
   return rows.map(({ purpose = '', name = '' }) => {
     if (name.trim() !== '') return name.trim();
 
