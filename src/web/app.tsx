@@ -42,11 +42,19 @@ function Screen({ store }: { readonly store: ConsoleStore }) {
   return (
     <main class="login">
       <h1>ippool</h1>
+      <Outage error={error} />
+    </main>
+  );
+}
+
+function Outage({ error }: { readonly error: unknown }) {
+  return (
+    <>
       <ErrorMessage error={error} />
       <p class="hint">
         This page tries again by itself. To find the cause, run <code>ippool doctor</code> on the server.
       </p>
-    </main>
+    </>
   );
 }
 
@@ -85,7 +93,7 @@ function Shell({ store, session, live }: ShellProps) {
           <p class="caution demo">This is a demo: its hypervisors and VMs are invented, and nothing is saved.</p>
         )}
         {/* The overview shows an outage in place of its verdict. */}
-        {route.page !== '' && <ErrorMessage error={store.error} />}
+        {route.page !== '' && store.error !== undefined && <Outage error={store.error} />}
         {warnings.map((text) => (
           <p key={text} class="caution" role="alert">
             <span>{text}</span>

@@ -97,6 +97,7 @@ describe('an open page', () => {
       await live.waitFor({ state: 'detached' });
       await page.clock.runFor(15_000);
       await page.getByRole('alert').getByText('has not answered').waitFor();
+      assert.match(await page.getByRole('main').innerText(), /tries again by itself.*ippool doctor/);
     } finally {
       server.child.kill('SIGCONT');
     }
