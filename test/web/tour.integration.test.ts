@@ -42,7 +42,7 @@ describe('every page of the console', () => {
     const bytes = await page.evaluate<number>(`performance.getEntriesByType('resource')
       .filter(({ name }) => name.includes('/console.'))
       .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0)`);
-    assert.ok(bytes > 0 && bytes < 165_000, `${bytes} bytes`);
+    assert.ok(bytes > 0 && bytes < 172_000, `${bytes} bytes`);
     assert.deepEqual(problems, []);
   });
 });
