@@ -52,7 +52,8 @@ export function changeOf(command: CommandCase): Change<CommandSite> {
         results.push(result);
         return result.code === 0;
       };
-      return { send, lastWords: () => results.at(-1)?.stderr ?? '', verify: () => command.verify?.(results, site) };
+      const { verify } = command;
+      return { send, lastWords: () => results.at(-1)?.stderr ?? '', verify: verify && (() => verify(results, site)) };
     },
   };
 }

@@ -5,6 +5,7 @@ import type { CommandCase } from './command-site.ts';
 import {
   addHosts,
   addNodeToken,
+  assertSyncCanceled,
   asSignedInUser,
   clusterOf,
   declinedAddress,
@@ -15,7 +16,9 @@ import {
   followedBy,
   fragment,
   grownSubnet,
+  laterSync,
   newMachine,
+  otherMac,
   propose,
   proposeAsOther,
   realizedNetwork,
@@ -23,6 +26,7 @@ import {
   report,
   savePlan,
   strayDevice,
+  strayTag,
   stuckSync,
   syncedSubnet,
 } from './preparations.ts';
@@ -177,7 +181,11 @@ const SERVICE: readonly CommandCase[] = [
     line: 'webhook resend $ID',
     verify: () => assert.equal(deliveries.length, 1),
   },
-  { line: 'cluster add-node 4 10.0.0.4:5001', options: clusterOf },
+  {
+    line: 'cluster add-node 4 10.0.0.4:5001',
+    options: clusterOf,
+    verify: async (_, { client }) => assert.equal((await client.cluster.status()).members.length, 4),
+  },
 ];
 
 const CLOUDS: readonly CommandCase[] = [
@@ -186,7 +194,7 @@ const CLOUDS: readonly CommandCase[] = [
   { given: ['account set aws:1'], line: 'account delete aws:1' },
   { given: [PROVIDER], line: 'provider add lab --set subnets=2' },
   { given: [PROVIDER], line: 'provider sync lab' },
-  { given: [PROVIDER], prepare: stuckSync, line: 'provider cancel lab' },
+  { given: [PROVIDER], prepare: stuckSync, line: 'provider cancel lab', verify: (_, site) => assertSyncCanceled(site) },
   { given: [PROVIDER], line: 'provider limits lab --per-hour 5' },
   { given: [PROVIDER], line: 'provider freeze lab' },
   { given: [PROVIDER, 'provider freeze lab'], line: 'provider unfreeze lab' },
@@ -206,7 +214,7 @@ const CLOUDS: readonly CommandCase[] = [
   { prepare: followedBy(report('network'), 'mapping set $ID --to-vrf lab'), line: 'mapping delete $ID' },
   { prepare: report('subnet'), line: 'drift import --apply' },
   { prepare: strayDevice, line: 'drift decline --apply' },
-  { prepare: strayDevice, line: 'drift adopt --apply' },
+  { prepare: otherMac, line: 'drift adopt --apply' },
   { prepare: declinedAddress, line: 'drift release --apply' },
   { given: [LAN], prepare: report('subnet'), line: 'drift link --apply' },
   { prepare: driftOf(grownSubnet), line: 'drift correct $ID --apply' },
@@ -218,7 +226,7 @@ const CLOUDS: readonly CommandCase[] = [
   },
   {
     given: ['network add 10.1.2.0/24 --account onprem:fake-1 --region region-1', PROVIDER],
-    prepare: syncedSubnet,
+    prepare: laterSync,
     line: 'drift create-subnet --apply',
   },
   { given: [PROVIDER], prepare: syncedSubnet, line: 'proposal add $ID --kind tag_subnet --tag a=b --apply' },
@@ -237,7 +245,7 @@ const CLOUDS: readonly CommandCase[] = [
   },
   {
     given: [PROVIDER],
-    prepare: followedBy(syncedSubnet, 'drift import --apply', 'network update 10.1.0.0/27 --labels team=web'),
+    prepare: strayTag,
     line: 'drift tag-subnet --apply',
   },
   { given: [PROVIDER], prepare: realizedNetwork, line: 'network decommission app --apply' },

@@ -16,7 +16,7 @@ export interface FormCase extends Pick<CommandCase, 'isQuick' | 'given' | 'files
   readonly name: string;
   /** The page, such as `#/vms/web1`. `$ID` stands for the result of `prepare`. */
   readonly hash: string;
-  /** Opens the form, and fills it in. A change without a dialog returns its button. */
+  /** Opens the form, and fills it in. A change without a dialog returns its button, or its only field. */
   readonly fill: (page: FormPage) => Promise<Locator | void>;
   /** What the user does after a failure, if the button cannot be pressed again. */
   readonly recover?: (page: FormPage) => Promise<void>;
@@ -56,16 +56,19 @@ export function changeOfForm(form: FormCase, browser: () => Browser): Change<Com
 
       const user = await userOf(page, button);
       let presses = 0;
+      let said = '';
       const send = async () => {
         if (presses > 0 && form.recover) return form.recover(parts).then(() => true);
 
         let { isDone, hint } = await user.press();
         if (!isDone && hint.endsWith('anyway') && !hint.includes('may have')) ({ isDone, hint } = await user.press());
 
+        said = hint;
         if (++presses > 1 && !isDone) assert.ok(form.refusesRepetition && hint.includes('earlier attempt'), hint);
         return isDone;
       };
-      return { send, verify: () => form.verify?.(site, [...user.secrets]) };
+      const { verify } = form;
+      return { send, lastWords: () => said, verify: verify && (() => verify(site, [...user.secrets])) };
     },
   };
 }
@@ -80,13 +83,17 @@ async function userOf(page: Page, plain: Locator | undefined) {
 
   const press = async () => {
     // The page follows the change by itself, and may have closed the form.
-    await button.evaluate((element: HTMLElement) => element.isConnected && element.click());
+    await button.evaluate((element: HTMLElement) => {
+      if (element instanceof HTMLInputElement) element.form?.requestSubmit();
+      else if (element.isConnected) element.click();
+    });
+    // Only the button of a dialog shows that it is busy. Any other is done when it is gone, or when the page shows a problem.
     const isSettled = () =>
       button.evaluate(
         (element) =>
           !element.isConnected ||
           (element.ariaDisabled !== 'true' &&
-            (!element.matches(':disabled') || document.querySelector('.problem') !== null)),
+            (element.matches('dialog :enabled') || document.querySelector('.problem') !== null)),
       );
     await until('the form has its answer', async () => (await isSettled()) && (await isIdle()));
 
@@ -97,7 +104,7 @@ async function userOf(page: Page, plain: Locator | undefined) {
     }
     return button.evaluate((element) => ({
       isDone: !element.isConnected,
-      hint: element.closest('footer')?.innerText ?? '',
+      hint: element.closest<HTMLElement>('footer, form, td')?.innerText ?? '',
     }));
   };
   return { press, secrets };

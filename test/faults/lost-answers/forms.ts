@@ -8,6 +8,7 @@ import { networkPage } from '../../web/pages/network.ts';
 import { plansPage } from '../../web/pages/plans.ts';
 import { COMMAND_CASES } from './commands.ts';
 import type { FormCase, FormPage } from './form-site.ts';
+import { assertSyncCanceled, deliveries, strayDevice } from './preparations.ts';
 
 type Fill = FormCase['fill'];
 
@@ -20,6 +21,8 @@ const DEVICES = [
   'allocate -n lan --ip 10.1.0.7 --hostname printer --ttl 1h',
   'allocate -n lan --ip 10.1.0.8 --ttl 1h',
 ];
+const LEASED_VM = [LAN, LAN6, 'allocate web1 -n lan,lan6 --ttl 1h', 'allocate -n lan --ip 10.1.0.7 --ttl 1h'];
+const LEASED_IPS = ['10.1.0.2', '10.1.0.7', 'fd00:1::1'];
 const TWO_LANS = [LAN, 'network add 10.2.0.0/24'];
 
 /** The site of the command that begins with these words. */
@@ -59,6 +62,16 @@ const pressingInDrift =
   async ({ page, form }) => {
     await driftPage(page).rows.getByRole('button', { name: button, exact: true }).first().click();
     await form.fill(fields);
+  };
+
+/** Types a text into a cell of a table, and returns its field. */
+const editingCell =
+  (name: string, text: string): Fill =>
+  async ({ page }) => {
+    await page.getByRole('button', { name: `Edit the ${name}` }).click();
+    const field = page.getByLabel(`New ${name}`);
+    await field.fill(text);
+    return field;
   };
 
 /** Also checks the box with which a form asks for a confirmation. */
@@ -200,16 +213,44 @@ const VMS: readonly FormCase[] = [
   ...(
     [
       ['releases', 'Release', {}],
-      ['renews', 'Renew', { Hours: '5' }],
       ['tags', 'Tag', { Tag: 'rack-7' }],
       ['labels', 'Labels', { 'Labels to set': 'team=web' }],
     ] as const
   ).map(([verb, button, fields]) => ({
-    name: `${verb} several allocations`,
-    given: DEVICES,
+    name: `${verb} both addresses of a VM, and a device`,
+    isQuick: verb === 'releases',
+    given: LEASED_VM,
     hash: '#/allocations',
-    fill: selecting(['10.1.0.7', '10.1.0.8'], button, fields),
+    fill: selecting(LEASED_IPS, button, fields),
   })),
+  {
+    name: 'renews both addresses of a VM, and a device',
+    given: LEASED_VM,
+    hash: '#/allocations',
+    fill: selecting(LEASED_IPS, 'Renew', { Hours: '5' }),
+    verify: async ({ app, client }) => {
+      const { rows } = await client.allocations.page({}, { limit: 10 });
+      const hours = rows.map(({ expires_at }) => (Date.parse(expires_at ?? '') - app.clock.now) / 3_600_000);
+      assert.deepEqual(hours, [5, 5, 5]);
+    },
+  },
+  ...(
+    [
+      ['name', 'shop'],
+      ['MAC', MAC],
+    ] as const
+  ).map(([noun, text]) => ({
+    name: `changes a ${noun} in its cell`,
+    given: DUAL,
+    hash: '#/networks/lan',
+    fill: editingCell(`${noun} of 10.1.0.2`, text),
+  })),
+  {
+    name: 'records a device that a provider has seen',
+    prepare: strayDevice,
+    hash: '#/networks/10.1.0.0%2F24',
+    fill: ({ page }) => Promise.resolve(page.getByRole('button', { name: 'Record 10.1.0.9' })),
+  },
   { name: 'imports a file', hash: '#/import', fill: chooseFile, recover: ({ press }) => press('Check again') },
 ];
 
@@ -248,6 +289,12 @@ const HYPERVISORS: readonly FormCase[] = [
 const NETWORKS: readonly FormCase[] = [
   { name: 'adds a network', hash: '#/networks', fill: pressing('Add a network', { CIDR: '10.1.0.0/24' }) },
   { name: 'deletes a network', given: [LAN], hash: '#/networks/lan', fill: pressing('Delete') },
+  {
+    name: 'makes a draining network active',
+    given: [LAN, 'network update lan --status deprecated'],
+    hash: '#/networks/lan',
+    fill: ({ page }) => Promise.resolve(page.locator('details.menu button', { hasText: 'Make active' })),
+  },
   {
     name: 'reserves a range',
     given: [LAN],
@@ -354,6 +401,20 @@ const SERVICE: readonly FormCase[] = [
     fill: pressingIn('hooks', 'Delete'),
   },
   {
+    name: 'tests a webhook',
+    ...siteOf('webhook resend'),
+    hash: '#/access/webhooks',
+    fill: pressingIn('127.0.0.1', 'Test'),
+    verify: () => assert.equal(new Set(deliveries).size, 1),
+  },
+  {
+    name: "sends a webhook's failed events again",
+    ...siteOf('webhook resend'),
+    hash: '#/access/webhooks',
+    fill: pressingIn('127.0.0.1', '1'),
+    verify: () => assert.equal(deliveries.length, 1),
+  },
+  {
     name: 'runs a job',
     ...siteOf('job run'),
     hash: '#/reports/jobs',
@@ -394,9 +455,25 @@ const CLOUDS: readonly FormCase[] = [
     hash: '#/discovery',
     fill: pressingIn('lab', button, fields),
   })),
+  {
+    name: 'cancels a sync',
+    ...siteOf('provider cancel'),
+    hash: '#/discovery',
+    fill: pressingIn('lab', 'Cancel sync'),
+    verify: assertSyncCanceled,
+  },
   ...(
     [
       ['imports a subnet', 'drift import', 'Import', {}],
+      ['links a subnet', 'drift link', 'Link', {}],
+      ['unlinks a subnet', 'drift unlink', 'Unlink from provider', {}],
+      ['corrects a network', 'drift correct', 'Correct in ippool', {}],
+      ['adopts an address', 'drift adopt', 'Adopt', {}],
+      ['declines an address', 'drift decline', 'Stop allocating the address', {}],
+      ['releases a declined address', 'drift release', 'Release', {}],
+      ['proposes to create a subnet', 'drift create-subnet', 'Create there', {}],
+      ['proposes to delete a subnet', 'drift delete-subnet', 'Delete there', {}],
+      ['proposes to tag a subnet', 'drift tag-subnet', 'Tag there', {}],
       ['ignores a drift', 'drift ignore', 'Ignore', { Reason: 'soon' }],
     ] as const
   ).map(([name, words, button, fields]) => ({
@@ -405,6 +482,7 @@ const CLOUDS: readonly FormCase[] = [
     hash: '#/drift',
     fill: pressingInDrift(button, fields),
   })),
+  { name: 'remedies all drifts', ...siteOf('drift import'), hash: '#/drift', fill: pressing('Apply to all…') },
   {
     name: 'stops ignoring a drift',
     ...siteOf('drift unignore'),
@@ -422,15 +500,30 @@ const CLOUDS: readonly FormCase[] = [
       await form.button('Propose').waitFor();
     },
   },
+  {
+    name: "detaches a network's subnet",
+    ...siteOf('network decommission'),
+    hash: '#/networks/app',
+    fill: pressing('Detach the subnet'),
+    verify: async ({ client }) => assert.equal((await client.networks.get('app')).realization, undefined),
+  },
+  {
+    name: 'deletes a network with its subnet',
+    ...siteOf('network decommission'),
+    hash: '#/networks/app',
+    fill: pressing('Delete'),
+  },
   ...(
     [
-      ['comments on', 'Comment', { Text: 'fine' }],
-      ['withdraws', 'Withdraw', {}],
-      ['rejects', 'Reject', {}],
+      ['comments on', 'proposal comment', 'Comment', { Text: 'fine' }],
+      ['withdraws', 'proposal withdraw', 'Withdraw', {}],
+      ['rejects', 'proposal withdraw', 'Reject', {}],
+      ['approves', 'proposal approve', 'Approve', {}],
+      ['retries', 'proposal retry', 'Retry', {}],
     ] as const
-  ).map(([verb, button, fields]) => ({
+  ).map(([verb, words, button, fields]) => ({
     name: `${verb} a proposal`,
-    ...siteOf('proposal withdraw'),
+    ...siteOf(words),
     hash: '#/proposals/$ID',
     fill: pressing(button, fields),
   })),

@@ -8,7 +8,8 @@ import { Cluster } from '../../../src/features/cluster/members/cluster.ts';
 import { byToken, type Identify } from '../../../src/server/http/access.ts';
 import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.ts';
 import { until } from '../../support/until.ts';
-import type { CommandCase } from './command-site.ts';
+import type { CommandCase, CommandSite } from './command-site.ts';
+import type { Site } from './trial.ts';
 
 type Prepare = NonNullable<CommandCase['prepare']>;
 
@@ -139,19 +140,24 @@ export const asSignedInUser = () => {
   return { tokens, identify };
 };
 
+/** Carries out the approved proposals, which takes time on the site's clock. */
+function executeUntil({ app }: Pick<CommandSite, 'app'>, what: string, isDone: () => Promise<boolean>) {
+  return until(what, async () => {
+    app.executor.poll();
+    await app.executor.idle();
+    await app.syncs.idle();
+    app.pass(30_000);
+    await app.follower.run();
+    return (await isDone()) || undefined;
+  });
+}
+
 /** The network `app`, whose subnet ippool has created. Later proposals wait for an approval. */
 export const realizedNetwork: Prepare = async (site) => {
   const add =
     'network add 10.1.3.0/24 --name app --account onprem:fake-1 --region region-1 --realize --provider lab --apply';
   await followedBy(syncedSubnet, 'policy set lab --provider lab --approvals none', add)(site);
-  await until('the subnet', async () => {
-    site.app.executor.poll();
-    await site.app.executor.idle();
-    await site.app.syncs.idle();
-    site.app.pass(30_000);
-    await site.app.follower.run();
-    return (await site.client.networks.get('app')).status === 'active' || undefined;
-  });
+  await executeUntil(site, 'the subnet', async () => (await site.client.networks.get('app')).status === 'active');
   await site.run('policy remove lab');
 };
 
@@ -166,6 +172,42 @@ export const stuckSync: Prepare = async (site) => {
   await syncedSubnet(site);
   await site.app.syncs.close();
   await site.client.providers.sync('lab');
+};
+
+export async function assertSyncCanceled({ client }: Site): Promise<void> {
+  const [latest] = await client.providers.syncs('lab');
+  assert.equal(latest?.status, 'cancelled');
+}
+
+/** A network is missing only from a listing that is newer than itself. */
+export const laterSync: Prepare = (site) => {
+  site.app.pass(1000);
+  return syncedSubnet(site);
+};
+
+/** A linked subnet with a tag that its network lacks. */
+export const strayTag: Prepare = async (site) => {
+  const { client, run } = site;
+  const tag = 'proposal add $ID --kind tag_subnet --tag a=b --apply';
+  await followedBy(syncedSubnet, 'drift import --apply', 'policy set lab --provider lab --approvals none', tag)(site);
+  await executeUntil(site, 'the tag', async () => (await client.proposals.page({ status: 'done' })).rows.length > 0);
+  await run('policy remove lab');
+  await laterSync(site);
+  await site.app.syncs.idle();
+};
+
+/** A recorded device that a provider sees with another MAC. */
+export const otherMac: Prepare = async (site) => {
+  const allocate = 'allocate --ip 10.1.0.9 --mac 52:54:00:00:00:01';
+  await followedBy(report('subnet'), 'drift import --apply', allocate)(site);
+  site.app.pass(1000);
+
+  const mac = '52:54:00:00:00:02';
+  const seen = { kind: 'address', id: 'a', ip: '10.1.0.9', mac, source: 'lease', network: 'n' } as const;
+  await site.client.discovery.push({
+    provider: 'lab',
+    listings: [{ kind: 'address', complete: true, resources: [seen] }],
+  });
 };
 
 /** A second machine reports as hv1, and is refused. */

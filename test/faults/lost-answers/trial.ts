@@ -18,8 +18,8 @@ export interface Attempt {
   send(): Promise<boolean>;
   /** What the user was told last, for the message of a failed test. */
   lastWords?(): string;
-  /** Checks what the state does not show, such as that a secret works. It runs at the end. */
-  verify?(): Promise<void> | void;
+  /** Checks what the state does not show, such as that a secret works. It runs at the end. A change outside the state needs it. */
+  readonly verify?: (() => Promise<void> | void) | undefined;
 }
 
 export interface Change<S extends Site = Site> {
@@ -92,7 +92,12 @@ async function runOnce<S extends Site>(change: Change<S>, loss: Loss | undefined
     if (!isDone) await attempt.send();
 
     await attempt.verify?.();
-    return { before, moments: await Promise.all(looks), after: await stateOf(site.client), changes };
+    const after = await stateOf(site.client);
+    assert.ok(
+      loss ?? attempt.verify ?? differences(after, before).length > 0,
+      'the undisturbed run has changed nothing',
+    );
+    return { before, moments: await Promise.all(looks), after, changes };
   } finally {
     proxy.stop();
     await site.stop();
