@@ -7,7 +7,7 @@
 #
 #   scripts/test-setup.sh                  everything but Kubernetes and the kernel for the tests with AppArmor
 #   scripts/test-setup.sh test/FOLDER...   what the tests in these folders or files need
-#   scripts/test-setup.sh .ci              what CI's checks need: ShellCheck, actionlint, and Node 24
+#   scripts/test-setup.sh .ci              what CI's checks need: ShellCheck and actionlint
 #   scripts/test-setup.sh --cache          prints the cache folder
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -70,11 +70,11 @@ install_all() {
   cached google-clients from_npm test/features/clouds/provider/gcp/clients "$(cksum <test/features/clouds/provider/gcp/clients/package-lock.json)"
   cached generators from_npm test/api/generators "$(cksum <test/api/generators/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
-  cached nodejs-org-24 unpack_node 24 package/LICENSE
-  cached nodejs-org-21 unpack_node 21
-  cached nodejs-org-22.9 unpack_node 22.9.0
+  cached nodejs-org-26 unpack_node 26 package/LICENSE
+  # Release 1.2.0 includes this version, and cannot reach an etcd with TLS on a later one.
+  cached nodejs-org-24 unpack_node 24
   # Two versions that are too old for ippool, and one that cannot be packaged, because it needs conda's libraries.
-  for version in 12 18 22; do
+  for version in 12 18 26; do
     cached "nodejs-conda-$version" from_conda_forge "nodejs=$version"
   done
   cached actionlint from_conda_forge actionlint=1.7.12
@@ -127,7 +127,7 @@ install_all() {
 # cases are for names that the tests compute, and for packages that accompany another.
 is_needed() {
   [ "${#paths[@]}" -gt 0 ] || return 0
-  if [[ " ${paths[*]} " = *' .ci '* && $1 =~ ^(shellcheck|actionlint|nodejs-org-24)$ ]]; then return 0; fi
+  if [[ " ${paths[*]} " = *' .ci '* && $1 =~ ^(shellcheck|actionlint)$ ]]; then return 0; fi
   local pattern="'$1'"
   case $1 in
     base) pattern=. ;;

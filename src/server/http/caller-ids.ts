@@ -1,4 +1,4 @@
-import { type Cipher, createCipheriv, createDecipheriv, type Decipher, randomBytes } from 'node:crypto';
+import { type Cipheriv, createCipheriv, createDecipheriv, type Decipheriv, randomBytes } from 'node:crypto';
 import { LRUCache } from 'lru-cache';
 import { isLimited, type Scope } from '../../core/engine/scope/scope.ts';
 import type { HistoryService } from '../../features/ipam/history/history.ts';
@@ -10,8 +10,8 @@ interface Services {
 }
 
 interface Ciphers {
-  readonly seal: Cipher;
-  readonly open: Decipher;
+  readonly seal: Cipheriv;
+  readonly open: Decipheriv;
 }
 
 /** Maximum number of callers whose ciphers are cached. Each takes 2 KB. */

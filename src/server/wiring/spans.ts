@@ -1,12 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace, TraceFlags, type Tracer } from '@opentelemetry/api';
 import { resourceFromAttributes } from '@opentelemetry/resources';
-import {
-  AlwaysOnSampler,
-  BasicTracerProvider,
-  BatchSpanProcessor,
-  type SpanExporter,
-} from '@opentelemetry/sdk-trace-base';
+import { AlwaysOnSampler, TracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace';
 import type { RequestTracer } from '../http/metrics/requests.ts';
 import { parseTraceparent } from '../http/trace-context.ts';
 
@@ -23,16 +18,16 @@ const MAX_QUEUED_SPANS = 4096;
 
 /** Sends OpenTelemetry spans to a collector: one for each request unless its caller samples it out, and for each provider call. */
 export class SpanTracer implements RequestTracer {
-  readonly #provider: BasicTracerProvider;
+  readonly #provider: TracerProvider;
   readonly #tracer: Tracer;
 
   constructor({ exporter, version, node, log }: SpansOptions) {
     const attributes = { 'service.name': 'ippool', 'service.version': version, 'service.instance.id': node };
     const batching = { scheduledDelayMillis: EXPORT_INTERVAL_MS, maxQueueSize: MAX_QUEUED_SPANS };
-    this.#provider = new BasicTracerProvider({
+    this.#provider = new TracerProvider({
       resource: resourceFromAttributes(attributes),
       sampler: new AlwaysOnSampler(),
-      spanProcessors: [new BatchSpanProcessor(withFailureLog(exporter, log), batching)],
+      spanProcessors: [new BatchSpanProcessor({ exporter: withFailureLog(exporter, log), ...batching })],
     });
     this.#tracer = this.#provider.getTracer('ippool', version);
   }

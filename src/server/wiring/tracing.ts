@@ -1,4 +1,4 @@
-import type { SpanExporter } from '@opentelemetry/sdk-trace-base';
+import type { SpanExporter } from '@opentelemetry/sdk-trace';
 import type { Config } from '../../config/config.ts';
 import { PoolError } from '../../base/errors.ts';
 import { packageVersion } from '../../base/process/version.ts';

@@ -1,4 +1,4 @@
-import bourne from '@hapi/bourne';
+import * as bourne from '@hapi/bourne';
 import { MAX_CONTAINERS, MAX_LEVELS, MAX_NAMES } from '../../../api/values/limits.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import bourne from '@hapi/bourne';
+import * as bourne from '@hapi/bourne';
 import { MAX_NAMES } from '../../../../src/api/values/limits.ts';
 import { finish } from '../../../../src/base/collections/steps.ts';
 import { parsedBody, parseStepwise } from '../../../../src/server/http/requests/large-json.ts';
