@@ -28,7 +28,7 @@ mask() {
 }
 
 build_host() {
-  bootstrap "systemd-sysv dbus procps iproute2 iputils-ping curl openssl jq bind9-dnsutils nftables iptables busybox
+  bootstrap "systemd-sysv dbus procps iproute2 iputils-ping curl openssl jq bind9-dnsutils nftables iptables busybox libatomic1
     libvirt-daemon-system libvirt-clients virtinst qemu-system-x86 qemu-utils dnsmasq-base apparmor apparmor-profiles"
   echo hv1 >"$root/etc/hostname"
   printf '127.0.0.1 localhost\n127.0.1.1 hv1\n' >"$root/etc/hosts"
