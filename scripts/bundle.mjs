@@ -14,7 +14,7 @@ export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 
 /**
  * Gets Node's own modules from `process.getBuiltinModule`. Packages in CommonJS need that, because an ES module has no `require`.
- * It is also cheaper than `import`, which evaluates every lazy export: for node:http on Node 24, that loads all of undici.
+ * It is also cheaper than `import`, which evaluates every lazy export: for node:http, that loads all of undici.
  *
  * @type {import('esbuild').Plugin}
  */
@@ -22,9 +22,7 @@ const builtins = {
   name: 'builtins',
   setup({ onResolve, onLoad }) {
     const filter = new RegExp(`^(node:|(${builtinModules.join('|')})$)`);
-    onResolve({ filter }, ({ path, kind, namespace }) =>
-      kind === 'dynamic-import' || namespace === 'polyfill' ? { path, external: true } : undefined,
-    );
+    onResolve({ filter }, ({ path, kind }) => (kind === 'dynamic-import' ? { path, external: true } : undefined));
     onResolve({ filter }, ({ path, importer, kind }) => ({
       namespace: 'builtin',
       path: path.replace(/^node:/, ''),
@@ -35,21 +33,13 @@ const builtins = {
     }));
     onLoad({ filter: /./, namespace: 'builtin' }, ({ path, pluginData: kind }) => {
       const builtin = `process.getBuiltinModule('node:${path}')`;
-      if (kind === 'require-call') return { contents: `require('get-builtin-module'); module.exports = ${builtin};` };
-      const names = new Set(Object.keys(createRequire(import.meta.url)(`node:${path}`)));
-      // Node.js 21.0 to 22.1 lack it, and can still build the client.
-      if (path === 'zlib') names.add('crc32');
+      if (kind === 'require-call') return { contents: `module.exports = ${builtin};` };
+      const names = Object.keys(createRequire(import.meta.url)(`node:${path}`));
       // esbuild keeps only the exports that the importer uses.
-      const lines = [...names].map((name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}');`);
-      const head = `import 'get-builtin-module'; const builtin = ${builtin}; export { builtin as default };`;
+      const lines = names.map((name) => `export const ${name} = /* @__PURE__ */ Reflect.get(builtin, '${name}');`);
+      const head = `const builtin = ${builtin}; export { builtin as default };`;
       return { contents: [head, ...lines].join('\n') };
     });
-    // Node.js 21.0 to 22.2 lack the function.
-    onResolve({ filter: /^get-builtin-module$/ }, ({ path }) => ({ path, namespace: 'polyfill' }));
-    onLoad({ filter: /./, namespace: 'polyfill' }, () => ({
-      contents: `import { createRequire, isBuiltin } from 'node:module';
-        process.getBuiltinModule ??= (id) => (isBuiltin(id) ? createRequire(import.meta.url)(id) : undefined);`,
-    }));
   },
 };
 
@@ -216,7 +206,7 @@ export async function bundle() {
     absWorkingDir: ROOT,
     bundle: true,
     platform: 'node',
-    target: 'node20.19',
+    target: 'node26',
     metafile: true,
     entryPoints: {
       main: 'src/main.ts',

@@ -1,4 +1,2 @@
-// The entry point of `npm test`. Node 20 cannot load TypeScript by itself, so this file registers tsx first.
-import 'tsx';
-
-await import('./runner/main.ts');
+// The entry point of `npm test`.
+import './runner/main.ts';

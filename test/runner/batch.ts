@@ -1,27 +1,18 @@
 // A test process. It runs the files of a batch one after another. Each file becomes a suite, so its top-level hooks surround its own
 // tests only. A module that several files import is loaded once, and must therefore register no hooks while it loads.
 import { fstatSync, readFileSync, writeSync } from 'node:fs';
-import { register } from 'node:module';
 import { beforeEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
 import { dropEvidenceSince, keepEvidenceOf } from '../support/evidence.ts';
-import { HAS_SYNC_HOOKS, hookSources } from '../support/replay/hooks.mjs';
+import { hookJournal } from '../support/replay/hooks.mjs';
 import { replayOnClose } from '../support/replay/in-process.ts';
 import { observeJournals } from '../support/replay/observe.mjs';
-import { keepOkFromReadingSources } from './plain-ok.ts';
 import type { Batch } from './plan.ts';
 import { cpuSeconds } from './processes.ts';
 import { keepRealTimersClearable } from './real-timers.ts';
 import { type Tally, tallyOf } from './reporter.ts';
-
-/** What the runner passes to this process, as a JSON file. */
-export interface Order {
-  readonly batch: Batch;
-  /** The compiled form of the batch's only file. Without it, the files are loaded as they are. */
-  readonly bundled?: string;
-}
 
 /** What the runner receives after each file, as a line of JSON on descriptor 3. */
 export interface FileEnd extends Tally {
@@ -33,17 +24,11 @@ export interface FileEnd extends Tally {
   readonly continues: boolean;
 }
 
-const { batch, bundled } = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Order;
+const batch = JSON.parse(readFileSync(process.argv.pop()!, 'utf8')) as Batch;
 fc.configureGlobal({ seed: SEED });
-if (bundled === undefined) hookSources();
-if (bundled === undefined && !HAS_SYNC_HOOKS) register('./resolve.mjs', import.meta.url);
+hookJournal();
 observeJournals(replayOnClose);
 keepRealTimersClearable();
-keepOkFromReadingSources();
-
-// When a test waits for something that can no longer happen, Node 20 cancels it and accepts no further tests.
-let acceptsTests = true;
-process.on('beforeExit', () => (acceptsTests = false));
 
 beforeEach((context) => keepEvidenceOf(context as TestContext));
 
@@ -51,11 +36,11 @@ let cpuBefore = 0;
 for (const [index, { file }] of batch.entries()) {
   const reported = tallyOf(file);
   void describe(file, async () => {
-    await import(pathToFileURL(bundled ?? file).href);
+    await import(pathToFileURL(file).href);
   });
   const tally = await reported;
   // After a failure, the runner saves what the file has left, and starts a new process for the others.
-  const continues = acceptsTests && tally.failed.length === 0 && index + 1 < batch.length;
+  const continues = tally.failed.length === 0 && index + 1 < batch.length;
   if (continues) dropEvidenceSince(0);
   const cpu = cpuSeconds() - cpuBefore;
   cpuBefore += cpu;

@@ -10,7 +10,6 @@ const STAMP = `${CACHE}/filled`;
  * ippool writes by itself lacks most functions, and a service with a user of its own cannot read it.
  */
 export function fillCompileCache(): void {
-  if (process.versions.node.localeCompare('24.12', 'en', { numeric: true }) < 0) return;
   // Under sudo, the cache would be a folder that the owner of the clone cannot delete.
   if (statSync('dist', { throwIfNoEntry: false })?.uid !== process.geteuid?.()) return;
   if (existsSync(STAMP) && readFileSync(STAMP, 'utf8') === process.version) return;

@@ -68,20 +68,12 @@ describe('the test runner', () => {
     });
   }
 
-  const endings = {
-    'ends the process': `it('exits', () => process.exit(0));`,
-    // Node 24 does not cancel such a test, so only the time limit ends it.
-    ...(process.version.startsWith('v20.') && {
-      'awaits a promise that never settles': `it('waits', () => new Promise(() => {}));`,
-    }),
-  };
-  for (const [name, test] of Object.entries(endings)) {
-    it(`if several test files share a process and one of them ${name}, the test runner still runs the rest`, async (t) => {
-      const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
-      assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
-      assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));
-    });
-  }
+  it('if several test files share a process and one of them ends the process, the test runner still runs the rest', async (t) => {
+    const test = `it('exits', () => process.exit(0));`;
+    const { stdout } = await new Fixture(t, { ...numbered(TWO_EACH, PASSES), '1000.test.ts': test }).run();
+    assert.ok(endsIn(stdout).includes('1000 FAILED'), stdout);
+    assert.match(stdout, new RegExp(`^ℹ pass ${TWO_EACH - 1}$`, 'm'));
+  });
 
   it('the test runner allows skipped integration tests, except in CI', async (t) => {
     const fixture = new Fixture(t, { 'a.integration.test.ts': SKIPS });
@@ -95,7 +87,7 @@ describe('the test runner', () => {
     const files = { 'a.integration.test.ts': 'it(;', 'b.integration.test.ts': PASSES };
     const { stdout } = await new Fixture(t, files).run(INTEGRATION);
     assert.deepEqual(endsIn(stdout).sort(), ['a FAILED', 'a RETRY', 'b passed']);
-    assert.match(stdout, /a\.integration\.test\.ts:3(:\d+: ERROR: Unexpected|\n[^]*Expression expected)/);
+    assert.match(stdout, /a\.integration\.test\.ts:3\n[^]*Expression expected/);
   });
 
   const lateErrors = {

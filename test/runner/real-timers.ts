@@ -6,18 +6,14 @@ type MockTimers = typeof mock.timers;
  * Lets `clearTimeout` and `clearInterval` cancel real timers while they are mocked. Node's mocks ignore such timers, which then fire.
  *
  * No test can avoid this, because the sockets of the previous test may close after it has begun. `fetch` then clears its keep-alive
- * timer. If that timer fires anyway, and the connection has been garbage-collected, Node 20 throws an uncaught TypeError.
+ * timer.
  */
 export function keepRealTimersClearable(): void {
   const clearReal = clearTimeout;
   const sample = setTimeout(() => undefined);
   clearReal(sample);
 
-  // Node 20 would warn in every test process that mock timers are experimental.
-  mock.method(process, 'emitWarning', () => undefined);
   const prototype = Object.getPrototypeOf(mock.timers) as { enable: MockTimers['enable'] };
-  mock.reset();
-
   const { enable } = prototype;
   prototype.enable = function (options) {
     const before = { clearTimeout, clearInterval };

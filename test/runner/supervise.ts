@@ -46,11 +46,11 @@ export interface Supervision {
  */
 export async function supervise(batch: Batch, { shared, signal, onEnd }: Supervision): Promise<Batch> {
   const scratch = new Scratch(shared);
-  const child = start(await launchOf(batch, scratch.folder, shared), scratch);
+  const child = start(launchOf(batch, scratch.folder, shared), scratch);
   const cgroup = cgroupFor(child.pid!, basename(scratch.folder));
   const exited = once(child, 'exit');
   const closed = once(child, 'close');
-  const { promise: mustStop, resolve: stop } = withResolvers();
+  const { promise: mustStop, resolve: stop } = Promise.withResolvers<void>();
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
 
@@ -147,10 +147,4 @@ function cgroupFor(pid: number, name: string): Cgroup | undefined {
     cgroup?.remove();
     return undefined;
   }
-}
-
-/** Node 20 lacks `Promise.withResolvers`. */
-function withResolvers(): { promise: Promise<void>; resolve: () => void } {
-  let resolve!: () => void;
-  return { promise: new Promise<void>((settle) => (resolve = settle)), resolve };
 }

@@ -3,29 +3,22 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build, type Plugin, transform } from 'esbuild';
-import { withObservedJournal } from './replay/hooks.mjs';
 import { TEXT_EXTENSIONS } from './text-files.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const COMPILATION = { target: 'node20.19', keepNames: true, sourcesContent: false } as const;
+const COMPILATION = { target: 'node26', keepNames: true, sourcesContent: false } as const;
 
 const programs = new Map<string, Promise<string[]>>();
 
 /**
- * Compiles TypeScript programs into a few files that Node runs without tsx. On Node 20, tsx passes every import through another
- * thread, so loading src/ with it costs several times as much as compiling and loading a bundle.
+ * Compiles TypeScript programs into a few files that Node runs without tsx. A bundle starts faster than the sources.
  *
  * Each module keeps its own `import.meta.url`, and modules that several programs import are still loaded only once.
  * A bundle cannot import a TypeScript file whose name it computes. Run it with `--enable-source-maps`.
  *
  * @param entries the path of each program, by the name that it gets: `folder/NAME.mjs`
- * @param observesJournals see replay/hooks.mjs
  */
-export async function bundle(
-  entries: Record<string, string>,
-  folder: string,
-  { observesJournals = false } = {},
-): Promise<void> {
+export async function bundle(entries: Record<string, string>, folder: string): Promise<void> {
   await build({
     ...COMPILATION,
     absWorkingDir: ROOT,
@@ -40,7 +33,7 @@ export async function bundle(
     packages: 'external',
     loader: Object.fromEntries(TEXT_EXTENSIONS.map((extension) => [extension, 'text'])),
     sourcemap: 'linked',
-    plugins: [inPlace(observesJournals)],
+    plugins: [inPlace()],
     logLevel: 'silent',
   });
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
@@ -65,7 +58,7 @@ async function compile(main: string): Promise<string[]> {
 }
 
 /** Makes the modules behave as they do in their own folders. */
-function inPlace(observesJournals: boolean): Plugin {
+function inPlace(): Plugin {
   return {
     name: 'in place',
     setup(build) {
@@ -75,8 +68,7 @@ function inPlace(observesJournals: boolean): Plugin {
       }));
       build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
         const url = pathToFileURL(path).href;
-        const written = readFileSync(path, 'utf8');
-        const source = observesJournals ? withObservedJournal(url, written) : written;
+        const source = readFileSync(path, 'utf8');
         if (!source.includes('import.meta')) return { contents: source, loader: 'ts' };
         const define = { 'import.meta.url': JSON.stringify(url), 'import.meta.dirname': JSON.stringify(dirname(path)) };
         const options = { ...COMPILATION, loader: 'ts', sourcefile: path, sourcemap: 'inline', define } as const;

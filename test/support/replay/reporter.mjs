@@ -4,12 +4,12 @@
 //   {"type":…}                                  the events of the live state, at the end of the process
 //   {"ended":{"position":…}}                    after the last of those events
 import { writeFileSync } from 'node:fs';
-import { hookDist } from './hooks.mjs';
+import { hookJournal } from './hooks.mjs';
 import { observeJournals } from './observe.mjs';
 
 const REPORT_FD = 3;
 
-hookDist();
+hookJournal();
 observeJournals(({ dir, position, state }) => {
   send(JSON.stringify({ opened: { dir, position: position(), pid: process.pid } }));
   // The report and the kill happen in one turn of the event loop, so the server cannot finish any request between them.
