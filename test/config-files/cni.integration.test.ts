@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { Client } from '../../src/client/client.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { LIMIT_MS } from '../support/limit.ts';

@@ -3,7 +3,7 @@
 import { fstatSync, readFileSync, writeSync } from 'node:fs';
 import { beforeEach, describe, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SEED } from '../faults/random.ts';
 import { dropEvidenceSince, keepEvidenceOf } from '../support/evidence.ts';
 import { hookJournal } from '../support/replay/hooks.mjs';

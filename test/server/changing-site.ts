@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BITS } from '../../src/base/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress } from '../../src/base/net/cidr.ts';
 import type { Allocation } from '../../src/core/pool/allocation/allocation.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { KeyedHash } from '../../../src/base/collections/keyed-hash.ts';
 import { HashIndex } from '../../../src/base/collections/hash-index.ts';
 import { sized } from '../../support/size.ts';

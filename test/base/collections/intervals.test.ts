@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { makeIntervals } from '../../../src/base/collections/make-intervals.ts';
 import type { Interval, Intervals } from '../../../src/base/collections/intervals.ts';
 import { PagedIntervals } from '../../../src/base/collections/paged-intervals.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DenseOffsets } from '../../../src/base/collections/dense-offsets.ts';
 import { makeOffsets } from '../../../src/base/collections/make-offsets.ts';
 import type { Offsets } from '../../../src/base/collections/offsets.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SetMap } from '../../../src/base/collections/set-map.ts';
 
 it('random additions and deletions on a SetMap give the same results as plain Sets', () => {

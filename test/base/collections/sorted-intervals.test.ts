@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Interval } from '../../../src/base/collections/intervals.ts';
 import { ownBounds } from '../../../src/base/collections/own-bounds.ts';
 import { SortedIntervals } from '../../../src/base/collections/sorted-intervals.ts';

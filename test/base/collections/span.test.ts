@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../../src/base/collections/span.ts';
 import { sized } from '../../support/size.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BITS, type Family, formatAddress, parseAddress } from '../../../src/base/net/address.ts';
 import {
   contains,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isIPv4 } from 'node:net';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatIPv4, parseIPv4 } from '../../../src/base/net/ipv4.ts';
 import { sized } from '../../support/size.ts';
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatIPv4 } from '../../../src/base/net/ipv4.ts';
 
 /** Addresses with many zeros, so that runs of every length and place occur, and mapped ones. */

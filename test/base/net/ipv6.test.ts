@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isIPv6 } from 'node:net';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatIPv6, parseIPv6, words } from '../../../src/base/net/ipv6.ts';
 import { sized } from '../../support/size.ts';
 import { LAST, MAPPED, address, hexGroups, inUrl, spelled, mutated, arrangements } from './ipv6-texts.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseIPv4 } from '../../../src/base/net/ipv4.ts';
 import { parseIPv6 } from '../../../src/base/net/ipv6.ts';
 import { deriveMac, firstAttemptIn, parseMac } from '../../../src/base/net/mac.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Family } from '../../../src/base/net/address.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../src/base/net/range.ts';
 import { sized } from '../../support/size.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { escapeFormula, unescapeFormula } from '../../../src/api/values/csv-cell.ts';
 import { csvWriter } from '../../../src/cli/exchange/csv.ts';
 import { readCsv } from '../../../src/importer/formats/csv.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Allocation } from '../../../src/core/pool/allocation/allocation.ts';
 import { AllocationRecords } from '../../../src/core/pool/table/allocation-records.ts';
 import type { IpAllocated } from '../../../src/core/pool/events/events.ts';

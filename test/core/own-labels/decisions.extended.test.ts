@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { REASONS } from '../../../src/core/pool/reservation/reservation-kind.ts';
 import { MAC, nic, OTHER_MAC } from '../../server/http/vms/site.ts';
 import { EDITS, FULL, type MarkSite, startMarkSite, TEAM } from './site.ts';

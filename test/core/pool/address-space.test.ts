@@ -1,5 +1,5 @@
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { sized } from '../../support/size.ts';
 import { type Command, commands } from './commands.ts';
 import { Pair } from './pair.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { COOLDOWN_POLICIES, type CooldownPolicy } from '../../../src/core/pool/network/network-settings.ts';
 import { STRATEGY_NAMES, type StrategyName } from '../../../src/core/pool/space/strategy.ts';
 

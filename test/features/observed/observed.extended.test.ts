@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ListingId, ProviderEvent, SyncEvent } from '../../../src/features/observed/events.ts';
 import { ProviderReducer } from '../../../src/features/observed/reducer.ts';
 import { listingKey, observationKey } from '../../../src/features/observed/key.ts';

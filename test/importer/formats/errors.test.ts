@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readImportFile } from '../../../src/importer/import-file.ts';
 import { fileError, reading } from '../../../src/base/input/file-error.ts';
 import { readJson } from '../../../src/base/input/json.ts';

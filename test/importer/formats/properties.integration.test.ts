@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { stringify } from 'csv-stringify/sync';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openImportFile } from '../../../src/cli/exchange/open-file.ts';
 import { choicesOf } from '../../../src/cli/exchange/read-flags.ts';
 import { readFiles } from '../../../src/cli/observe/files.ts';

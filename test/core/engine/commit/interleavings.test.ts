@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';

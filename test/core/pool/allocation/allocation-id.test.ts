@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Family, formatAddress } from '../../../../src/base/net/address.ts';
 import { VRF_PATTERN } from '../../../../src/base/net/vrf.ts';
 import { AllocationIds, parseAllocationId } from '../../../../src/core/pool/allocation/allocation-id.ts';

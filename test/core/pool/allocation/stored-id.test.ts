@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AllocationIds, findById, isAllocationId } from '../../../../src/core/pool/allocation/allocation-id.ts';
 import { decideAllocate } from '../../../../src/core/pool/decide/allocate.ts';
 import { decideRelease } from '../../../../src/core/pool/decide/release.ts';

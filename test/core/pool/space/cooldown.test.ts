@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { makeOffsets } from '../../../../src/base/collections/make-offsets.ts';
 import type { CoolingSpan } from '../../../../src/core/pool/space/cooling-span.ts';
 import { Cooldown } from '../../../../src/core/pool/space/cooldown.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { PoolError } from '../../../../src/base/errors.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { decideAllocate } from '../../../../src/core/pool/decide/allocate.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Cidr, contains, formatCidr, overlaps } from '../../../../src/base/net/cidr.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { sized } from '../../../support/size.ts';

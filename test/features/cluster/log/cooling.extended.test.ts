@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { stateSummaryOf } from '../../../../src/server/migration/checksum.ts';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';

@@ -1,7 +1,7 @@
 // Compares the indexes of the table of hosts with a walk over all its reports.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { parseAddress } from '../../../../src/base/net/address.ts';
 import type { HostEvent } from '../../../../src/features/hypervisors/host-state/events.ts';
 import type { GuestsReported } from '../../../../src/features/hypervisors/host-state/guests.ts';

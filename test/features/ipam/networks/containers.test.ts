@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatCidr, lastAddress } from '../../../../src/base/net/cidr.ts';
 import { NetworkIndex } from '../../../../src/core/pool/tree/network-index.ts';
 import { byPosition } from '../../../../src/core/pool/tree/network-order.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type CheckFinding, MAX_SUBJECTS } from '../../../../src/features/checks/finding.ts';
 import { ENTRY_WORDS } from '../../../../src/base/collections/repeated-hashes.ts';
 import { dnsNameOf, NameHashes } from '../../../../src/features/checks/name-hashes.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Context } from 'koa';
 import { bodyReader } from '../../../../src/server/http/requests/body.ts';
 import { listen } from '../../../../src/server/http/server/server.ts';

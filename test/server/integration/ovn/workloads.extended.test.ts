@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { NetworkAllocation } from '../../../../src/api/schemas/allocations.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
 import { MemoryEngine, Shelf } from '../../../features/cluster/log/memory-engine.ts';

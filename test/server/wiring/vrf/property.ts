@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { type Api, shareable } from './api.ts';
 import { VrfRun } from './run.ts';
 import { stepsOf } from './steps.ts';
