@@ -64,6 +64,10 @@ export default defineConfig(
           message: 'Declare each variable in a statement of its own.',
         },
         {
+          selector: 'ExpressionStatement > CallExpression[callee.object.name=fc][callee.property.name=assert]',
+          message: 'Await fc.assert, or the test ends before the property has been checked.',
+        },
+        {
           selector: `AssignmentExpression[left.type=ArrayPattern] > ${TUPLE}`,
           message: 'Assign each variable in a statement of its own. For a real swap, disable this rule on that line.',
         },

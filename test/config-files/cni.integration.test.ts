@@ -123,14 +123,14 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
       assert.equal(callPlugin(pluginInShell(), 'STATUS', text), undefined);
     });
 
-    it(`the CNI plugin finds its settings in a configuration that also contains random other JSON, in ${shell}`, () => {
+    it(`the CNI plugin finds its settings in a configuration that also contains random other JSON, in ${shell}`, async () => {
       const plugin = pluginInShell();
       const words = ['ipam', 'socket', 'cniVersion', ...'"\\/{}[]:,* \n\u0101'];
       const text = fc.string({ unit: fc.constantFrom(...words), maxLength: 4 });
       const { json } = fc.letrec((tie) => ({
         json: fc.oneof({ maxDepth: 3 }, text, fc.integer(), fc.array(tie('json')), fc.dictionary(text, tie('json'))),
       }));
-      fc.assert(
+      await fc.assert(
         fc.property(json, json, fc.constantFrom(0, 2), (first, last, indent) => {
           const config = { first, ...configWith(), last };
           assert.equal(callPlugin(plugin, 'STATUS', JSON.stringify(config, undefined, indent)), undefined);

@@ -110,7 +110,7 @@ describe('the test runner', () => {
   if (!IS_FULL_SIZE) return;
 
   it("the test runner prints the seed, passes it to fast-check, and prints each file's time", async (t) => {
-    const test = `import fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
+    const test = `import * as fc from ${JSON.stringify(import.meta.resolve('fast-check'))};
       it('seed is ' + fc.readConfigureGlobal().seed, () => {});`;
     const { status, stdout } = await new Fixture(t, { 'a.test.ts': test }).run(['--times'], { IPPOOL_SEED: '42' });
     assert.equal(status, 0, stdout);

@@ -39,8 +39,8 @@ class NaiveSet {
 
 describe('Bitset', () => {
   for (const size of SIZES) {
-    it(`random operations on a Bitset of size ${size} give the same results as a reference Set`, () => {
-      fc.assert(
+    it(`random operations on a Bitset of size ${size} give the same results as a reference Set`, async () => {
+      await fc.assert(
         fc.property(fc.array(step(size), { maxLength: 60 }), (steps) => {
           const set = new Bitset(size);
           const model = new NaiveSet(size);

@@ -28,9 +28,9 @@ const text = fc.oneof(
 );
 
 describe('bytes', () => {
-  it('ByteReader returns the values that ByteWriter wrote, in the same order', () => {
+  it('ByteReader returns the values that ByteWriter wrote, in the same order', async () => {
     const writer = new ByteWriter();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(whole, text), { maxLength: 8 }), fc.nat(7), (values, start) => {
         writer.at = start;
         const lengths = values.map((value) => (typeof value === 'bigint' ? writer.whole(value) : writer.text(value)));

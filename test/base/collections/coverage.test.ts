@@ -11,8 +11,8 @@ const span = fc
 const steps = fc.array(fc.record({ span, undo: fc.boolean(), which: fc.nat(50) }), { maxLength: 60, size: 'max' });
 
 describe('collections.Coverage', () => {
-  it('Coverage, a set of overlapping ranges, reports the same covered positions as a plain list after random additions and deletions', () => {
-    fc.assert(
+  it('Coverage, a set of overlapping ranges, reports the same covered positions as a plain list after random additions and deletions', async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(SPACE), (all, from) => {
         const coverage = new Coverage(({ offset, last }) => Number(last - offset));
         const spans: { offset: bigint; last: bigint }[] = [];

@@ -5,9 +5,9 @@ import FlatQueue from 'flatqueue';
 import { filterQueue } from '../../../src/base/collections/filter-queue.ts';
 
 describe('filterQueue', () => {
-  it('filterQueue returns a priority queue that keeps exactly the items that pass the predicate, still in priority order', () => {
+  it('filterQueue returns a priority queue that keeps exactly the items that pass the predicate, still in priority order', async () => {
     const priorities = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 100, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(priorities, fc.nat(100), fc.integer({ min: 1, max: 4 }), (all, removed, every) => {
         const queue = new FlatQueue<number>();
         for (const [item, priority] of all.entries()) queue.push(item, priority);

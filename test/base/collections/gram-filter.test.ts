@@ -9,10 +9,10 @@ describe('a search in slabs with filters', () => {
   /** Behind eight bytes, as in a record. */
   const put = (slabs: SlabAllocator, text: string) => slabs.put(Buffer.from('\0'.repeat(8) + text), 8 + text.length);
 
-  it('a text search with n-gram filters finds the same entries as a full scan, while entries are added and removed', () => {
+  it('a text search with n-gram filters finds the same entries as a full scan, while entries are added and removed', async () => {
     const text = (maxLength: number) =>
       fc.string({ unit: fc.constantFrom('a', 'A', 'b', '-'), minLength: 1, maxLength, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(text(40), text(6), fc.nat(20)), { minLength: 30 }), (steps) => {
         const slabs = new SlabAllocator();
         const model = new Map<number, string>();

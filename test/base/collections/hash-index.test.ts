@@ -7,11 +7,11 @@ import { sized } from '../../support/size.ts';
 
 describe('HashIndex', () => {
   for (const seed of [0, 12_345]) {
-    it(`random operations on a HashIndex give the same results as a reference model, seed ${seed}`, () => {
+    it(`random operations on a HashIndex give the same results as a reference model, seed ${seed}`, async () => {
       // Texts of one shard and one home slot come up all the time, so that probes run into each other and around the end.
       const texts = fc.oneof(fc.constantFrom(...crowd(seed)), fc.string({ maxLength: 3 }));
       const step = fc.tuple(fc.constantFrom('add', 'add', 'delete', 'look'), texts, fc.nat());
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(step, { maxLength: 300, size: 'max' }), (steps) => {
           const model = new Map<number, string>();
           const index = new HashIndex((number, text) => model.get(number) === text, seed);

@@ -61,8 +61,8 @@ type Step = typeof step extends fc.Arbitrary<infer T> ? T : never;
 for (const [name, make] of Object.entries(kinds)) {
   describe(`intervals: ${name}`, () => {
     for (const low of lows) {
-      it(`random operations on an interval table give the same results as a sorted array, with positions starting at ${String(low)}`, () => {
-        fc.assert(
+      it(`random operations on an interval table give the same results as a sorted array, with positions starting at ${String(low)}`, async () => {
+        await fc.assert(
           fc.property(fill, fc.array(step, { maxLength: 50 }), (order, steps) => {
             const [table, model] = filled(make(low), low, order);
             for (const each of steps) run(table, model, low, each);
@@ -74,8 +74,8 @@ for (const [name, make] of Object.entries(kinds)) {
         );
       });
 
-      it(`iterating over an interval table whose positions start at ${String(low)} neither skips nor repeats an interval if the table changes meanwhile`, () => {
-        fc.assert(
+      it(`iterating over an interval table whose positions start at ${String(low)} neither skips nor repeats an interval if the table changes meanwhile`, async () => {
+        await fc.assert(
           fc.property(fill, fc.integer({ min: -9, max: SIZE }), fc.array(step), (order, start, steps) => {
             const [table, model] = filled(make(low), low, order);
             let behind = low + BigInt(start) - 1n;

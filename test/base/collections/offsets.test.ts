@@ -39,8 +39,8 @@ const step: fc.Arbitrary<Step> = fc
 for (const [name, make] of Object.entries(kinds)) {
   describe(`offsets: ${name}`, () => {
     for (const low of lows) {
-      it(`random operations on a set of address offsets whose lower bound is ${String(low)} give the same results as an array of booleans`, () => {
-        fc.assert(
+      it(`random operations on a set of address offsets whose lower bound is ${String(low)} give the same results as an array of booleans`, async () => {
+        await fc.assert(
           fc.property(fc.array(step, { maxLength: 120 }), fc.boolean(), (steps, combed) => {
             const set = make(low, BigInt(SIZE));
             const model = new Array<boolean>(SIZE).fill(false);

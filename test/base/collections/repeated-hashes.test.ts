@@ -37,11 +37,11 @@ function finish<Result>(steps: Generator<number, Result, void>): { result: Resul
 }
 
 describe('RepeatedHashes', () => {
-  it('the incremental search for duplicate hashes agrees with a brute-force count, even if the input changes while a search is paused', () => {
+  it('the incremental search for duplicate hashes agrees with a brute-force count, even if the input changes while a search is paused', async () => {
     const value = fc.oneof(fc.nat(8), fc.integer({ min: 1000, max: 1000 + 10 * LISTS }));
     const replacement = fc.tuple(fc.nat(LISTS - 1), fc.nat(10), fc.array(value, { maxLength: 3 }), fc.nat(2));
     const round = fc.tuple(fc.array(replacement, { maxLength: 14 }), fc.nat(6));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { minLength: 5 }), (rounds) => {
         const hashes = new RepeatedHashes();
         const lists = Array.from({ length: LISTS }, (_, index) => listOf(ownValues(index)));

@@ -3,9 +3,9 @@ import { it } from 'node:test';
 import * as fc from 'fast-check';
 import { SetMap } from '../../../src/base/collections/set-map.ts';
 
-it('random additions and deletions on a SetMap give the same results as plain Sets', () => {
+it('random additions and deletions on a SetMap give the same results as plain Sets', async () => {
   const step = fc.tuple(fc.constantFrom('add', 'delete'), fc.nat(1), fc.constantFrom('a', 'b', ''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40, size: 'max' }), (steps) => {
       const map = new SetMap();
       const model = [new Set(), new Set()];

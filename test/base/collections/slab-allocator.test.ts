@@ -7,10 +7,10 @@ import { sized } from '../../support/size.ts';
 const BLOCK = 64 * 1024;
 
 describe('Slabs', () => {
-  it('the slab allocator keeps the contents of each slot separate from all others', () => {
+  it('the slab allocator keeps the contents of each slot separate from all others', async () => {
     const length = fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 3 * BLOCK }));
     const step = fc.record({ op: fc.constantFrom('put', 'put', 'free'), length, nth: fc.nat() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
         const slabs = new SlabAllocator();
         const held: { readonly slot: number; readonly content: Uint8Array }[] = [];

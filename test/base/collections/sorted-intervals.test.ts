@@ -10,8 +10,8 @@ const offset = fc.bigInt({ min: -(2n ** 112n), max: 2n ** 112n });
 const offsets = fc.uniqueArray(offset, { maxLength: 200 });
 
 describe('Sorted', () => {
-  it('sorted intervals keep offsets up to 2^112 in order, including negative offsets', () => {
-    fc.assert(
+  it('sorted intervals keep offsets up to 2^112 in order, including negative offsets', async () => {
+    await fc.assert(
       fc.property(offsets, (members) => {
         const table = new SortedIntervals<Interval>(ownBounds());
         for (const member of members) table.set(single(member));
@@ -26,8 +26,8 @@ describe('Sorted', () => {
     );
   });
 
-  it('SortedIntervals finds an interval at its new bounds, and not at the old ones, after it is shortened at either end', () => {
-    fc.assert(
+  it('SortedIntervals finds an interval at its new bounds, and not at the old ones, after it is shortened at either end', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat({ max: 2999 }), { maxLength: 300 }), (cuts) => {
         const table = new SortedIntervals<Interval>(ownBounds());
         const model = Array.from({ length: 3000 }, (_, at) => ({ offset: BigInt(9 * at), last: BigInt(9 * at + 7) }));
@@ -48,9 +48,9 @@ describe('Sorted', () => {
     );
   });
 
-  it('SortedIntervals.take() removes and returns every interval that overlaps a given range, and keeps the rest', () => {
+  it('SortedIntervals.take() removes and returns every interval that overlaps a given range, and keeps the rest', async () => {
     const index = fc.integer({ min: -1, max: 9001 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(index, index), { maxLength: 12 }), (ranges) => {
         const table = new SortedIntervals<Interval>(ownBounds());
         let model: Interval[] = [];

@@ -28,8 +28,8 @@ function isJoined(list: readonly Span[]): boolean {
 
 for (const base of BASES) {
   describe(`pool: spans, from ${base}`, () => {
-    it('joinSpans merges random ranges into sorted, non-adjacent ranges that cover the same integers', () => {
-      fc.assert(
+    it('joinSpans merges random ranges into sorted, non-adjacent ranges that cover the same integers', async () => {
+      await fc.assert(
         fc.property(spans(base), (list) => {
           const before = structuredClone(list);
           const joined = joinSpans(list);
@@ -41,8 +41,8 @@ for (const base of BASES) {
       );
     });
 
-    it('subtractSpans returns the offsets that are in the first list but not in the second', () => {
-      fc.assert(
+    it('subtractSpans returns the offsets that are in the first list but not in the second', async () => {
+      await fc.assert(
         fc.property(spans(base), spans(base), (list, without) => {
           const a = joinSpans(list);
           const b = joinSpans(without);
@@ -58,9 +58,9 @@ for (const base of BASES) {
       );
     });
 
-    it('clipSpans trims a list of integer ranges to given bounds, and spanAt finds the range that contains a given integer', () => {
+    it('clipSpans trims a list of integer ranges to given bounds, and spanAt finds the range that contains a given integer', async () => {
       const at = fc.nat(LENGTH + 4).map((n) => base + BigInt(n - 2));
-      fc.assert(
+      await fc.assert(
         fc.property(spans(base), at, at, (list, first, last) => {
           const joined = joinSpans(list);
           const all = [...members(joined)];

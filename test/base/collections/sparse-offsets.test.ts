@@ -50,8 +50,8 @@ const step = fc.tuple(
 );
 
 describe('Runs', () => {
-  it('random operations on the integer set SparseOffsets give the same results as a reference list of ranges, with values up to 2^112', () => {
-    fc.assert(
+  it('random operations on the integer set SparseOffsets give the same results as a reference list of ranges, with values up to 2^112', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const set = new SparseOffsets(LOW, SIZE);
         const model = new NaiveRuns();

@@ -4,9 +4,9 @@ import * as fc from 'fast-check';
 import { TopK } from '../../../src/base/collections/top-k.ts';
 
 describe('FirstFew', () => {
-  it('TopK returns the same items as the first K of a stable sort', () => {
+  it('TopK returns the same items as the first K of a stable sort', async () => {
     const anyCount = fc.constantFrom(1, 2, 7, Infinity);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.nat(9), { size: 'medium' }), anyCount, (keys, count) => {
         const values = keys.map((key, index) => ({ key, index }));
         const first = new TopK(count, (a: number, b: number) => a - b);

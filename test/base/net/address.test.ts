@@ -19,8 +19,8 @@ describe('net.parseAddress', () => {
   }
 
   for (const family of [4, 6] as const) {
-    it(`parseAddress reads what formatAddress writes, IPv${family}`, () => {
-      fc.assert(
+    it(`parseAddress reads what formatAddress writes, IPv${family}`, async () => {
+      await fc.assert(
         fc.property(fc.bigInt({ min: 0n, max: (1n << BigInt(BITS[family])) - 1n }), (value) => {
           assert.deepEqual(parseAddress(formatAddress(family, value)), { family, value });
         }),

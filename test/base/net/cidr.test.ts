@@ -81,8 +81,8 @@ describe('net.parseCidr', () => {
     assert.deepEqual(parseCidr(last), { family: 6, base: endOf(6), prefixLength: 128 });
   });
 
-  it('parseCidr reads what formatCidr writes', () => {
-    fc.assert(fc.property(cidr, (network) => assert.deepEqual(parseCidr(formatCidr(network)), network)));
+  it('parseCidr reads what formatCidr writes', async () => {
+    await fc.assert(fc.property(cidr, (network) => assert.deepEqual(parseCidr(formatCidr(network)), network)));
   });
 });
 
@@ -109,8 +109,8 @@ describe('net.enclosingNetwork', () => {
   }
 
   for (const family of FAMILIES) {
-    it(`finding the network of an IPv${family} address in CIDR notation clears exactly the host bits`, () => {
-      fc.assert(
+    it(`finding the network of an IPv${family} address in CIDR notation clears exactly the host bits`, async () => {
+      await fc.assert(
         fc.property(address(family), fc.integer({ min: 0, max: BITS[family] }), (value, length) => {
           const hosts = BigInt(BITS[family] - length);
           const expected = { family, base: (value >> hosts) << hosts, prefixLength: length };
@@ -148,8 +148,8 @@ describe('net: bounds of a network', () => {
     });
   }
 
-  it('a network contains its first and last address, but not their neighbors', () => {
-    fc.assert(
+  it('a network contains its first and last address, but not their neighbors', async () => {
+    await fc.assert(
       fc.property(cidr, (network) => {
         const has = (value: bigint) => contains(network, { family: network.family, value });
         assert.ok(has(network.base));
@@ -160,13 +160,13 @@ describe('net: bounds of a network', () => {
     );
   });
 
-  it('a network contains an address exactly if masking the address with the prefix length gives the network address', () => {
+  it('a network contains an address exactly if masking the address with the prefix length gives the network address', async () => {
     const near = cidr.chain((network) => {
       const by = fc.bigInt({ min: -3n, max: 3n }).map((step) => network.base + step);
       const within = by.map((value) => (value < 0n ? 0n : value > endOf(network.family) ? network.base : value));
       return fc.tuple(fc.constant(network), fc.oneof(address(network.family), within));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(near, ([network, value]) => {
         const text = formatAddress(network.family, value);
         const same = enclosingNetwork(`${text}/${network.prefixLength}`)?.base === network.base;
@@ -188,8 +188,8 @@ describe('net.overlaps', () => {
     .tuple(fc.constantFrom(...FAMILIES), fc.bigInt({ min: 0n, max: 63n }), fc.integer({ min: 0, max: 6 }))
     .map(([family, value, bits]) => enclosingNetwork(`${formatAddress(family, value)}/${BITS[family] - bits}`)!);
 
-  it('two networks overlap exactly if they have an address in common', () => {
-    fc.assert(
+  it('two networks overlap exactly if they have an address in common', async () => {
+    await fc.assert(
       fc.property(small, small, (a, b) => {
         const expected = a.family === b.family && a.base <= lastAddress(b) && b.base <= lastAddress(a);
         assert.equal(overlaps(a, b), expected);

@@ -59,8 +59,8 @@ describe('net.parseIPv4', () => {
     it(`parseIPv4 refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv4(text), undefined));
   }
 
-  it('parseIPv4 agrees with node:net on mutated addresses', () => {
-    fc.assert(
+  it('parseIPv4 agrees with node:net on mutated addresses', async () => {
+    await fc.assert(
       fc.property(mutated(), (text) => {
         assert.equal(parseIPv4(text) !== undefined, isIPv4(text), JSON.stringify(text));
       }),
@@ -68,9 +68,9 @@ describe('net.parseIPv4', () => {
     );
   });
 
-  it('parseIPv4 agrees with node:net on any text made of IPv4 characters', () => {
+  it('parseIPv4 agrees with node:net on any text made of IPv4 characters', async () => {
     const unit = fc.constantFrom('.', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, minLength: 5, maxLength: 17 }), (text) => {
         assert.equal(parseIPv4(text) !== undefined, isIPv4(text), JSON.stringify(text));
       }),
@@ -80,8 +80,8 @@ describe('net.parseIPv4', () => {
 });
 
 describe('net.formatIPv4', () => {
-  it('formatIPv4 writes what parseIPv4 reads, for every address', () => {
-    fc.assert(
+  it('formatIPv4 writes what parseIPv4 reads, for every address', async () => {
+    await fc.assert(
       fc.property(address, (value) => {
         const text = formatIPv4(value);
         assert.ok(isIPv4(text), text);
@@ -91,8 +91,8 @@ describe('net.formatIPv4', () => {
     );
   });
 
-  it('formatIPv4 writes the only spelling that parseIPv4 accepts', () => {
-    fc.assert(
+  it('formatIPv4 writes the only spelling that parseIPv4 accepts', async () => {
+    await fc.assert(
       fc.property(mutated(), (text) => {
         const value = parseIPv4(text);
         if (value !== undefined) assert.equal(formatIPv4(value), text);

@@ -96,17 +96,17 @@ describe('net.parseIPv6', () => {
     it(`parseIPv6 refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseIPv6(text), undefined));
   }
 
-  it('parseIPv6 reads every spelling of an address', () => {
-    fc.assert(
+  it('parseIPv6 reads every spelling of an address', async () => {
+    await fc.assert(
       fc.property(spelled(), ({ value, text }) => assert.equal(parseIPv6(text), value, text)),
       { numRuns: sized(1000, 10_000) },
     );
   });
 
-  it('parseIPv6 agrees with node:net on mutated addresses', () => {
+  it('parseIPv6 agrees with node:net on mutated addresses', async () => {
     const numRuns = sized(1000, 30_000);
     let valid = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(mutated(), (text) => {
         const expected = !text.includes('%') && isIPv6(text);
         assert.equal(parseIPv6(text) !== undefined, expected, JSON.stringify(text));
@@ -118,9 +118,9 @@ describe('net.parseIPv6', () => {
     assert.ok(valid > 0.1 * numRuns && valid < 0.9 * numRuns, `${valid} of ${numRuns} were valid`);
   });
 
-  it('parseIPv6 agrees with node:net on any text made of IPv6 characters', () => {
+  it('parseIPv6 agrees with node:net on any text made of IPv6 characters', async () => {
     const unit = fc.constantFrom(...Array.from('0123456789abcdefABCDEF::::::::::::....%/ g'));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ unit, minLength: 1, maxLength: 24 }), (text) => {
         assert.equal(parseIPv6(text) !== undefined, !text.includes('%') && isIPv6(text), JSON.stringify(text));
       }),
@@ -137,9 +137,9 @@ describe('net.parseIPv6', () => {
     assert.ok(valid > 50, String(valid));
   });
 
-  it('parseIPv6 gives the same value as the URL parser', () => {
+  it('parseIPv6 gives the same value as the URL parser', async () => {
     let compared = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(mutated(), (text) => {
         const value = parseIPv6(text);
         if (value === undefined) return;
@@ -180,8 +180,8 @@ describe('net.formatIPv6', () => {
     it(`formatIPv6 writes ${text} (${why})`, () => assert.equal(formatIPv6(value), text));
   }
 
-  it('formatIPv6 writes what parseIPv6 reads', () => {
-    fc.assert(
+  it('formatIPv6 writes what parseIPv6 reads', async () => {
+    await fc.assert(
       fc.property(address(), (value) => {
         const text = formatIPv6(value);
         assert.ok(isIPv6(text), text);
@@ -191,8 +191,8 @@ describe('net.formatIPv6', () => {
     );
   });
 
-  it('formatIPv6 writes addresses as the URL parser does, except IPv4-mapped addresses', () => {
-    fc.assert(
+  it('formatIPv6 writes addresses as the URL parser does, except IPv4-mapped addresses', async () => {
+    await fc.assert(
       fc.property(address(), (value) => {
         if (value >> 32n === MAPPED) return;
         const text = formatIPv6(value);

@@ -62,8 +62,8 @@ describe('net.parseMac', () => {
     it(`parseMac refuses ${why}: ${JSON.stringify(text)}`, () => assert.equal(parseMac(text), undefined));
   }
 
-  it('parseMac normalizes all spellings of a MAC to one text, and is idempotent', () => {
-    fc.assert(
+  it('parseMac normalizes all spellings of a MAC to one text, and is idempotent', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 6, maxLength: 6 }), fc.boolean(), (octets, upper) => {
         const hex = Array.from(octets, (octet) => octet.toString(16).padStart(2, '0'));
         const unicast = octets[0]! % 2 === 0 && octets.some((octet) => octet !== 0);
@@ -132,8 +132,8 @@ describe('net.macOf', () => {
     });
   }
 
-  it('a MAC derived from an IP is a locally administered unicast address whose first octet ends in 2', () => {
-    fc.assert(
+  it('a MAC derived from an IP is a locally administered unicast address whose first octet ends in 2', async () => {
+    await fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
         assert.match(mac, /^[0-9a-f]2:/);
@@ -143,8 +143,8 @@ describe('net.macOf', () => {
     );
   });
 
-  it('a MAC derived from an IP address begins with 02:69 only for IPv4, and only if it is not a retry after a collision', () => {
-    fc.assert(
+  it('a MAC derived from an IP address begins with 02:69 only for IPv4, and only if it is not a retry after a collision', async () => {
+    await fc.assert(
       fc.property(asked, ([family, address, attempt]) => {
         const mac = deriveMac(family, address, attempt);
         if (family === 4 && attempt === 0) assert.ok(mac.startsWith('02:69:'), mac);
@@ -154,8 +154,8 @@ describe('net.macOf', () => {
     );
   });
 
-  it('each further attempt to derive a MAC from the same IP gives a different MAC', () => {
-    fc.assert(
+  it('each further attempt to derive a MAC from the same IP gives a different MAC', async () => {
+    await fc.assert(
       fc.property(asked, attempt, ([family, address, first], second) => {
         if (first === second) return;
         assert.notEqual(deriveMac(family, address, first), deriveMac(family, address, second));

@@ -52,9 +52,9 @@ describe('net.parseRange', () => {
     it(`parseRange refuses ${JSON.stringify(text)}`, () => assert.equal(parseRange(text), undefined));
   }
 
-  it('parseRange reads what formatRange writes', () => {
+  it('parseRange reads what formatRange writes', async () => {
     const any = fc.oneof(range(4, 0xffff_ffffn), range(6, 2n ** 128n - 1n));
-    fc.assert(fc.property(any, (value) => assert.deepEqual(parseRange(formatRange(value)), value)));
+    await fc.assert(fc.property(any, (value) => assert.deepEqual(parseRange(formatRange(value)), value)));
   });
 });
 
@@ -81,8 +81,8 @@ describe('net.normalizeRanges', () => {
     });
   }
 
-  it('normalizeRanges returns the same addresses in the fewest ranges, and leaves its argument alone', () => {
-    fc.assert(
+  it('normalizeRanges returns the same addresses in the fewest ranges, and leaves its argument alone', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(range(4, 60n), range(6, 60n)), { maxLength: 12 }), (ranges) => {
         const before = structuredClone(ranges);
         const joined = normalizeRanges(ranges);

@@ -7,9 +7,9 @@ import { readCsv } from '../../../src/importer/formats/csv.ts';
 import { linesOfItems } from '../../../src/base/input/json.ts';
 
 describe('guarded', () => {
-  it('escaping keeps a spreadsheet from running a cell as a formula, and is reversible', () => {
+  it('escaping keeps a spreadsheet from running a cell as a formula, and is reversible', async () => {
     const cell = fc.string({ unit: fc.constantFrom('=', '+', '-', '@', "'", '\t', '\r', 'a', ',', '"', '\n') });
-    fc.assert(
+    await fc.assert(
       fc.property(cell, (text) => {
         assert.doesNotMatch(escapeFormula(text), /^[=+\-@\t\r]/);
         assert.equal(unescapeFormula(escapeFormula(text)), text);
@@ -50,8 +50,8 @@ describe('linesOfItems', () => {
     assert.deepEqual(list('[\n{"allocations":[1,2]},\n 3]', ''), [2, 3]);
   });
 
-  it('"ippool import" records a line number for every array element in a JSON file, for use in error messages, whatever the elements contain', () => {
-    fc.assert(
+  it('"ippool import" records a line number for every array element in a JSON file, for use in error messages, whatever the elements contain', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.jsonValue()), (items) => {
         const text = JSON.stringify({ other: [1], items }, undefined, 1);
         assert.equal(list(text, 'items')?.length ?? 0, items.length);

@@ -91,7 +91,7 @@ describe('a filtered list of allocations', () => {
   it('filtering the allocation list gives the same result as checking every allocation, also after more allocations are added', async () => {
     const round = fc.tuple(fc.array(anyAllocation, { minLength: 4 }), fc.array(anyFilter, { minLength: 8 }));
     await fc.assert(
-      fc.asyncProperty(fc.array(round, { minLength: 3, maxLength: 3 }), async (rounds) => {
+      fc.property(fc.array(round, { minLength: 3, maxLength: 3 }), async (rounds) => {
         const { add, list, network } = await startSite(600);
         let n = 0;
         for (const [allocations, filters] of rounds) {

@@ -100,7 +100,7 @@ function decisionOf({ status, body }): object {
 
 it('random edits to labels, tags, descriptions, and reasons do not change the outcome of any later request', async () => {
   const length = { minLength: TURNS.length, maxLength: TURNS.length };
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.shuffledSubarray(TURNS, length),
     fc.array(fc.oneof({ arbitrary: fc.constant(undefined), weight: 3 }, edits), length),
     fc.array(fc.constantFrom(...WORDINGS), length),

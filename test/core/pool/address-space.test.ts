@@ -9,8 +9,8 @@ import { run } from './run.ts';
 // On a failure fast-check prints the seed, and the shortest failing list of commands.
 
 describe('Pool, compared with a naive model', () => {
-  it('random changes to networks, reservations, and leases, with cool-downs and restarts, give the same result as a reference model', () => {
-    fc.assert(
+  it('random changes to networks, reservations, and leases, with cool-downs and restarts, give the same result as a reference model', async () => {
+    await fc.assert(
       fc.property(commands(), (steps: readonly Command[]) => {
         const pair = new Pair();
         for (const step of steps) run(pair, step);

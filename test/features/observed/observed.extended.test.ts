@@ -67,7 +67,7 @@ describe('observed state', () => {
     assert.equal(observed.listedAt('lab', VMS, 'vm'), 2);
   });
 
-  it('after random cloud syncs, the stored discovered resources match a reference model, also after a snapshot', () => {
+  it('after random cloud syncs, the stored discovered resources match a reference model, also after a snapshot', async () => {
     const step = fc.record({
       names: fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('x', 'y')),
       isComplete: fc.boolean(),
@@ -95,7 +95,7 @@ describe('observed state', () => {
       assert.deepEqual(copy.observed.sources, observed.sources);
       assert.equal(JSON.stringify([...copy.snapshot()]), JSON.stringify([...reducer.snapshot()]));
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 
   it("cloud syncs that stop before they finish update a discovered resource's last-seen time at most once an hour", () => {
@@ -168,7 +168,7 @@ describe('parts of events', () => {
     assert.ok(parts.every((part) => JSON.stringify(part).length < 33_000));
   });
 
-  it('the compact record of a cloud sync lists exactly the combinations of account, region, and resource kind that the sync has read', () => {
+  it('the compact record of a cloud sync lists exactly the combinations of account, region, and resource kind that the sync has read', async () => {
     const names = fc.constantFrom('a', 'b', 'c');
     const listing = fc.record({ account: names, region: names, kind: fc.constantFrom('vm', 'subnet') });
     const property = fc.property(fc.uniqueArray(listing, { selector: listingKey }), (listings) => {
@@ -179,6 +179,6 @@ describe('parts of events', () => {
       );
       assert.deepEqual(keys.sort(), listings.map(listingKey).sort());
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

@@ -24,9 +24,9 @@ it("the JSON file reader explains a syntax error in plain words, without quoting
   }
 });
 
-it('the JSON file reader finds a cause for every text that JSON.parse refuses', () => {
+it('the JSON file reader finds a cause for every text that JSON.parse refuses', async () => {
   const unit = fc.constantFrom(...'{}[],:"\\/*#01-+.eu \t\n\v\u00a0\u2028', '"a"', 'true');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       try {
         JSON.parse(text);

@@ -40,13 +40,13 @@ type Host = { ip: string; mac: string; name: string };
 const lines = (write: (host: Host) => string) => (all: Host[]) => `${all.map(write).join('\n')}\n`;
 
 describe('what is written reads back equal', () => {
-  it('readCsv returns the cells of a random table unchanged, with any separator, encoding, and title line', () => {
+  it('readCsv returns the cells of a random table unchanged, with any separator, encoding, and title line', async () => {
     const unit = fc.constantFrom('a', 'ü', ' ', ',', ';', '\t', '|', '"', "'", '\n', '#');
     const cell = fc.string({ unit }).map((text) => text.trim());
     const rows = fc.array(fc.tuple(fc.constant('x'), cell, cell));
     const count = headingCounter({ ip: [], a: [], b: [] }, ['ip'], []);
     const title = fc.constantFrom('', 'Lab; east, 2\n\n');
-    fc.assert(
+    await fc.assert(
       fc.property(rows, fc.constantFrom(',', ';', '\t', '|'), title, saved, (all, delimiter, above, save) => {
         // A cell that begins with a quote and has a line break cannot be told from a stray quote.
         fc.pre(all.flat().every((text) => !/^"[^"\n]*\n/.test(text)));
@@ -70,8 +70,8 @@ describe('what is written reads back equal', () => {
     hosts: lines(({ ip, name }) => `${ip}\t${name}`),
   };
   for (const [format, write] of Object.entries(configurations)) {
-    it(`random static hosts written in the ${format} format are read back with the same address, MAC, and name`, () => {
-      fc.assert(
+    it(`random static hosts written in the ${format} format are read back with the same address, MAC, and name`, async () => {
+      await fc.assert(
         fc.property(hosts, saved, (all, save) => {
           const text = decode(save(write(all)), 'f');
           const found = readStaticHosts(textFormatOf(text), text, 'f')?.hosts;
@@ -99,7 +99,7 @@ describe('what is written reads back equal', () => {
   for (const [server, write] of Object.entries(leases)) {
     it(`random DHCP leases written in the lease file format of ${server} are read back unchanged`, async () => {
       await fc.assert(
-        fc.asyncProperty(hosts, saved, async (all, save) => {
+        fc.property(hosts, saved, async (all, save) => {
           writeFileSync(file, save(write(all)));
           assert.deepEqual(
             (await readFiles([file], 0)).resources,
@@ -145,7 +145,7 @@ describe('a damaged file gives a result or a coded error', () => {
   for (const [name, sample] of Object.entries(samples)) {
     it(`reading a randomly damaged input file either succeeds or fails with one of ippool's own errors: ${name}`, async () => {
       await fc.assert(
-        fc.asyncProperty(edits, async (all) => {
+        fc.property(edits, async (all) => {
           const damaged = all.reduce((bytes, [position, removed, inserted]) => {
             const at = position % (bytes.length + 1);
             return Buffer.concat([bytes.subarray(0, at), inserted, bytes.subarray(at + removed)]);

@@ -155,7 +155,7 @@ async function run(steps: readonly Step[]): Promise<void> {
 describe('allocations, in any interleaving', () => {
   it('concurrent requests never allocate an address twice, lose one, or show non-durable state', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(STEP, { minLength: 1, maxLength: 60, size: 'max' }), run),
+      fc.property(fc.array(STEP, { minLength: 1, maxLength: 60, size: 'max' }), run),
       { numRuns: sized(50, 300) }, // fast-check prints the seed and the shortest steps of a failure
     );
   });

@@ -33,8 +33,8 @@ describe('AllocationIds', () => {
     assert.equal(idOf('a.b-1', '172.16.0.2', 35), 'a.b-1.ac100002-z');
   });
 
-  it('an allocation ID can be parsed, is safe in a URL, and is unique', () => {
-    fc.assert(
+  it('an allocation ID can be parsed, is safe in a URL, and is unique', async () => {
+    await fc.assert(
       fc.property(derived, derived, (one, other) => {
         const id = ids.ofDerived(one);
         assert.deepEqual(parseAllocationId(id), one);

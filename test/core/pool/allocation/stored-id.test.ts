@@ -140,8 +140,8 @@ describe('ids of any history', () => {
     id: fc.option(fc.tuple(fc.integer({ min: 2, max: 9 }), fc.nat(20)), { nil: undefined }),
   });
 
-  it('after random operations and restarts, lookups by ID find exactly the allocations that a reference model holds', () => {
-    fc.assert(
+  it('after random operations and restarts, lookups by ID find exactly the allocations that a reference model holds', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
         let pool = twoNetworks();
         const places = new Map<string, string>();

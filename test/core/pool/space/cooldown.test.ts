@@ -61,8 +61,8 @@ class NaiveCooldown {
 }
 
 describe('Cooldown', () => {
-  it('random operations on the table of addresses in cool-down give the same result as a reference model', () => {
-    fc.assert(
+  it('random operations on the table of addresses in cool-down give the same result as a reference model', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         const cooldown = emptyCooldown();
         const model = new NaiveCooldown();

@@ -107,7 +107,7 @@ describe('pools in a network', () => {
       (_, i) => Number(firstHost(cidr) - cidr.base) + i,
     );
 
-    it(`random allocations from the pools of ${cidrText}, in two VRFs, get the same addresses as in a reference model`, () => {
+    it(`random allocations from the pools of ${cidrText}, in two VRFs, get the same addresses as in a reference model`, async () => {
       const property = fc.property(fc.tuple(pools, pools), commands, (firsts, steps) => {
         let setting = new Setting();
         const models = { red: new Model(hosts), blue: new Model(hosts) };
@@ -157,7 +157,7 @@ describe('pools in a network', () => {
           for (const id of VRFS) assertAmounts(setting.pool.network(id), models[id]);
         }
       });
-      fc.assert(property, { numRuns: sized(20, 150) });
+      await fc.assert(property, { numRuns: sized(20, 150) });
     });
   }
 });

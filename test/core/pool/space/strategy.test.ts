@@ -84,11 +84,12 @@ describe('randomStrategy', () => {
     }
   });
 
-  it("random allocation picks an IP inside the network for sizes up to 2^112, and can reach the network's upper half", () => {
+  it("random allocation picks an IP inside the network for sizes up to 2^112, and can reach the network's upper half", async () => {
     const chance = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true });
+    const chances = fc.iterator(chance, { minLength: Infinity });
     const size = fc.bigInt({ min: 1n, max: 2n ** 112n });
-    fc.assert(
-      fc.property(fc.bigInt({ min: -(2n ** 112n), max: 0n }), size, fc.infiniteStream(chance), (first, n, stream) => {
+    await fc.assert(
+      fc.property(fc.bigInt({ min: -(2n ** 112n), max: 0n }), size, chances, (first, n, stream) => {
         const random = () => stream.next().value as number;
         const start = randomStrategy(random).start({ first, last: first + n - 1n }, undefined);
         assert.ok(start >= first && start < first + n);
@@ -111,10 +112,10 @@ describe('pickRun', () => {
     ['dense', false],
     ['sparse', true],
   ] as const) {
-    it(`the search for consecutive free IPs in a ${name} set gives the same result as an exhaustive search`, () => {
+    it(`the search for consecutive free IPs in a ${name} set gives the same result as an exhaustive search`, async () => {
       const low = fc.constantFrom(0n, -7n, 2n ** 70n);
       const count = fc.integer({ min: 1, max: 9 });
-      fc.assert(
+      await fc.assert(
         fc.property(wish, low, count, fc.constantFrom(1, 2, 4, 8), (given, from, size, aligned) => {
           // Neighbours too: long runs are what this is about.
           const members = new Set(given.free.flatMap((at) => [at, at ^ 1, at ^ 2, at ^ 3]));

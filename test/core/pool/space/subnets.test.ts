@@ -82,7 +82,7 @@ function start(subnet_length: number, more: object = {}) {
   return { pool, network: pool.network('n') };
 }
 
-it('after random changes to a network that gives each VM its own subnet, exactly the unused subnets count as free', () => {
+it('after random changes to a network that gives each VM its own subnet, exactly the unused subnets count as free', async () => {
   const settings = fc.record({ cooldown_seconds: fc.constantFrom(0, 3), sticky_seconds: fc.constantFrom(0, 6) });
   const steps = fc.array(step, { minLength: 10, maxLength: 40 });
   const property = fc.property(fc.integer({ min: 29, max: 31 }), settings, steps, (length, more, steps) => {
@@ -109,7 +109,7 @@ it('after random changes to a network that gives each VM its own subnet, exactly
       assert.deepEqual([...checkConsistency(network)].filter(Boolean), []);
     }
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 it('in a network with per-VM subnets, replaying the journal refuses events that could put two VMs in one subnet', () => {

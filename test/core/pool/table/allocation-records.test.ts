@@ -43,8 +43,8 @@ const allocation = fc
 const step = fc.record({ op: fc.constantFrom('add', 'add', 'replace', 'delete'), nth: fc.nat(), allocation });
 
 describe('AllocationRecords', () => {
-  it('an allocation in the compact in-memory format is read back unchanged after other allocations are added and deleted', () => {
-    fc.assert(
+  it('an allocation in the compact in-memory format is read back unchanged after other allocations are added and deleted', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         const records = new AllocationRecords();
         const model = new Map<number, Allocation>();

@@ -25,8 +25,8 @@ interface Reading {
 
 for (const [kind, space] of Object.entries(SPACES)) {
   describe(`AllocationTable in ${kind}`, () => {
-    it('after random changes, the allocation table matches a reference model, and earlier snapshots of it are unchanged', () => {
-      fc.assert(
+    it('after random changes, the allocation table matches a reference model, and earlier snapshots of it are unchanged', async () => {
+      await fc.assert(
         fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
           const records = new AllocationRecords();
           const table = new AllocationTable(records, space, 3);

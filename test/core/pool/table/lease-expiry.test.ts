@@ -41,8 +41,8 @@ const step: fc.Arbitrary<{ op: 'put' | 'end' | 'due'; offset: number; at: number
 );
 
 describe('LeaseExpiry', () => {
-  it('after random changes to leases, the expiry queue returns exactly the leases that still exist and have expired', () => {
-    fc.assert(
+  it('after random changes to leases, the expiry queue returns exactly the leases that still exist and have expired', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const standing = new Standing();
         const { leases, byOffset } = standing;

@@ -22,9 +22,9 @@ function put(table: AllocationTable, { at, more, isNamed }: Change): void {
 
 for (const [name, last] of Object.entries({ pages: BigInt(SIZE - 1), chunks: 2n ** 64n })) {
   describe(`sift in ${name}`, () => {
-    it('a scan of the allocation table resumes right after the last returned allocation, whatever changes in between', () => {
+    it('a scan of the allocation table resumes right after the last returned allocation, whatever changes in between', async () => {
       const changes = fc.array(change, { maxLength: 8 });
-      fc.assert(
+      await fc.assert(
         fc.property(changes, changes, offset, offset, (before, meanwhile, a, b) => {
           const table = new AllocationTable(new AllocationRecords(), { first: 0n, last }, 0);
           for (let at = 0; at < SIZE; at++) if (at % 7 !== 0) put(table, { at, more: 0, isNamed: at % 50 === 1 });

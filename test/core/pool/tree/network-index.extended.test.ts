@@ -22,7 +22,7 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('remove' as const), which: fc.nat() }),
 );
 
-it('after random changes, the network index finds the same networks by address and by overlap as a linear search', () => {
+it('after random changes, the network index finds the same networks by address and by overlap as a linear search', async () => {
   const property = fc.property(fc.array(change, { maxLength: 40 }), vrf, cidr, (changes, where, probe) => {
     const pool = new AddressSpace();
     const known: { readonly network: string; readonly vrf: string; cidr: Cidr }[] = [];
@@ -59,5 +59,5 @@ it('after random changes, the network index finds the same networks by address a
     const others = overlapping.filter(({ network }) => network !== found?.id);
     assert.equal(pool.overlapping(probe, where, found) !== undefined, others.length > 0);
   });
-  fc.assert(property, { numRuns: sized(100, 500) });
+  await fc.assert(property, { numRuns: sized(100, 500) });
 });

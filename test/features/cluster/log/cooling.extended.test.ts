@@ -81,7 +81,7 @@ describe('cooling and sticky addresses in a shared log', () => {
 
   it('a newly started node knows the same cool-downs and previous owners of addresses as a node that ran all the time', async (t) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 10, maxLength: 40, size: 'max' }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 10, maxLength: 40, size: 'max' }), async (steps) => {
         const { take, compare } = await service(t);
         for (const each of steps) {
           await take(each).catch((error: unknown) => {

@@ -44,7 +44,7 @@ const anyEvent = fc.oneof(
 ) as fc.Arbitrary<HostEvent | GuestsReported>;
 
 /** Runs a check for each network after every event of random histories. */
-function always(check: (table: HostTable, network: string) => void): void {
+async function always(check: (table: HostTable, network: string) => void): Promise<void> {
   const property = fc.property(fc.array(anyEvent, { minLength: 20, maxLength: 20 }), (events) => {
     const table = new HostTable();
     for (const event of events) {
@@ -53,7 +53,7 @@ function always(check: (table: HostTable, network: string) => void): void {
       for (const network of NETWORKS) check(table, network);
     }
   });
-  fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 40 });
 }
 
 const reportOf = (table: HostTable, name: string) => table.all.get(name)?.report ?? assert.fail(name);
@@ -116,9 +116,9 @@ describe('the table of hosts', () => {
       }
     }));
 
-  it('the revision number of the recovery state after a backup restore changes whenever the pending hosts or their conflicts change', () => {
+  it('the revision number of the recovery state after a backup restore changes whenever the pending hosts or their conflicts change', async () => {
     const seen = new WeakMap<HostTable, Map<string, string>>();
-    always((table, network) => {
+    await always((table, network) => {
       const disputes = table.namesDisputing(network).map((name) => [name, reportOf(table, name).disputed]);
       const state = JSON.stringify([
         NAMES.map((name) => table.isAwaited(name)),

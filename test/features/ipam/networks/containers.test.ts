@@ -45,7 +45,7 @@ describe('the tree of many networks', () => {
   it("the network tree's order, parents, and free space match a brute-force computation", async () => {
     const container = fc.tuple(fc.nat(PLACES - 1), fc.integer({ min: 18, max: 28 })).map((args) => cidrAt(...args));
     await fc.assert(
-      fc.asyncProperty(fc.array(container), async (cidrs) => {
+      fc.property(fc.array(container), async (cidrs) => {
         const { pool, tree } = await startSite(cidrs);
         const containers = [...pool.tree.containers].sort(byPosition);
         const entries = [...containers, ...pool.networks].sort(byPosition).map((block) => {

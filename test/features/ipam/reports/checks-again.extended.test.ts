@@ -60,7 +60,7 @@ const changes = fc.array(anyChange, { maxLength: 6 });
 describe('a check after another one', () => {
   it('a repeated health check finds the same problems as a full scan, after any change and for any caller', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.tuple(changes, fc.nat(7)), { minLength: 6, maxLength: 6 }), async (rounds) => {
+      fc.property(fc.array(fc.tuple(changes, fc.nat(7)), { minLength: 6, maxLength: 6 }), async (rounds) => {
         const { checks, pool } = await createTestApp({ cidr: '192.168.0.0/24' });
         const site = new ChangingSite(pool);
         for (const [some, hidden] of rounds) {
@@ -131,7 +131,7 @@ describe('surveys.partsOf', () => {
   it("the health check's cached allocation counts stay correct when checks overlap or stop early, or allocations change meanwhile", async () => {
     const round = fc.tuple(changes, fc.constantFrom('stop', 'finish'));
     await fc.assert(
-      fc.asyncProperty(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {
+      fc.property(fc.array(round, { minLength: 8, maxLength: 8 }), async (rounds) => {
         const { pool } = await createTestApp({ cidr: '192.168.0.0/24' });
         const site = new ChangingSite(pool);
         const surveys = new Surveys(new NameHashes(1));

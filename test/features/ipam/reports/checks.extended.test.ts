@@ -66,7 +66,7 @@ const change = fc.record({
 describe('checks.run', () => {
   it('the health check finds the same duplicate names and MACs as a comparison of all allocations', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uniqueArray(change, { minLength: 20, selector: ({ n }) => n }), async (changes) => {
+      fc.property(fc.uniqueArray(change, { minLength: 20, selector: ({ n }) => n }), async (changes) => {
         const { pool, add, release, found } = await startSite();
         for (const { index, n, allocation } of changes) add(index, n, { ...allocation, nic: `eth${n}` });
         for (const { index, n, isReleased } of changes) if (isReleased) release(index, n);

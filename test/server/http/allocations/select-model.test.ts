@@ -101,7 +101,7 @@ const command = fc.oneof(
 
 describe('an allocation that selects a network', () => {
   it('random allocation requests that select networks by site or label get the same addresses as from a simple reference implementation', async () => {
-    const property = fc.asyncProperty(fc.array(command, { minLength: 20, maxLength: 60 }), async (commands) => {
+    const property = fc.property(fc.array(command, { minLength: 20, maxLength: 60 }), async (commands) => {
       const site = await startSite({ cidr: '172.16.0.0/30', drain: true });
       const all = networks();
       const ids: string[] = [];

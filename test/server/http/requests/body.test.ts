@@ -68,7 +68,7 @@ describe('http.bodyReader', () => {
     };
     await send('Content-Length: 13', '{"vm_id":"a"}'); // later requests find the allocation
     await fc.assert(
-      fc.asyncProperty(body, async (bytes) => {
+      fc.property(body, async (bytes) => {
         const plain = await send(`Content-Length: ${bytes.length}`, bytes);
         const chunk = bytes.length === 0 ? [] : [`${bytes.length.toString(16)}\r\n`, bytes, '\r\n'];
         assert.notEqual(plain, '');

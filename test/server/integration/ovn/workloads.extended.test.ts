@@ -184,7 +184,7 @@ describe('a workload of OVN-Kubernetes', () => {
         assert.equal(countOf(site.pool), 2 * new Set(model.values()).size);
       }
     };
-    await fc.assert(fc.asyncProperty(fc.array(step, { maxLength: 25, size: 'max' }), agrees), {
+    await fc.assert(fc.property(fc.array(step, { maxLength: 25, size: 'max' }), agrees), {
       numRuns: sized(2, 15),
     });
   });

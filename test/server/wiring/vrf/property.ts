@@ -27,7 +27,7 @@ export async function checkVrfs({ open, seed, seeds, restarts }: PropertyOptions
   const api = shareable(await open());
   let next = 0;
   let number = 0;
-  const property = fc.asyncProperty(stepsOf(restarts), async (steps) => {
+  const property = fc.property(stepsOf(restarts), async (steps) => {
     const run = new VrfRun(api, number++);
     for (const step of steps) await run.take(step);
     await run.compare();
