@@ -26,7 +26,7 @@ export async function bundleConsole() {
     splitting: true,
     // A page that was opened before an update must not get a part of another version.
     chunkNames: 'console.[name].[hash]',
-    target: 'es2022',
+    target: 'es2024',
     jsx: 'automatic',
     jsxImportSource: 'preact',
     legalComments: 'none',

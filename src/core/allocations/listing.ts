@@ -1,5 +1,4 @@
 import { bisect } from '../../base/collections/bisect.ts';
-import { groupBy } from '../../base/collections/group-by.ts';
 import type { Steps } from '../../base/collections/steps.ts';
 import type { Span } from '../../base/collections/span.ts';
 import { type Address, formatAddress, parseAddress } from '../../base/net/address.ts';
@@ -141,7 +140,7 @@ export class AllocationListing {
     if (!found) return undefined;
 
     const candidates = new Map<Network, bigint[]>(named ? [[named, []]] : []);
-    for (const [network, own] of groupBy(found, (each) => each.network)) {
+    for (const [network, own] of Map.groupBy(found, (each) => each.network)) {
       candidates.set(
         network,
         sorted(own.map(({ allocation }) => allocation)).map(({ offset }) => offset),

@@ -1,5 +1,4 @@
 import { MAX_ALSO } from '../../api/values/limits.ts';
-import { groupBy } from '../../base/collections/group-by.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { changeInTurn } from '../in-turn.ts';
 import { isGone } from './dry-run.tsx';
@@ -11,7 +10,7 @@ type Request = (id: string, also: readonly string[]) => Promise<unknown>;
 /** Changes the selected allocations, with one request for each VM and each device. */
 export function changeByVm(client: Client, selected: readonly NetworkAllocation[], request: Request): Promise<void> {
   const groups: NetworkAllocation[][] = [];
-  for (const own of groupBy(selected, (allocation) => allocation.vm_id ?? allocation).values()) {
+  for (const own of Map.groupBy(selected, (allocation) => allocation.vm_id ?? allocation).values()) {
     while (own.length > 0) groups.push(own.splice(0, 1 + MAX_ALSO));
   }
   return changeInTurn(

@@ -1,7 +1,7 @@
 // @ts-check
 // The yardstick: node:http and nothing else. Reads the same JSON body as ippool's allocate, answers the same JSON with
 // the same status, remembers nothing. Plain JavaScript, so that no loader takes part in its CPU time.
-// On Node 24, `import` would load undici as well, which takes 11 MiB.
+// `import` would load undici as well, which takes 11 MiB.
 const { createServer } = process.getBuiltinModule('node:http');
 
 let last = 0;

@@ -1,5 +1,4 @@
 import { type Certainty, certainties } from './certainty.ts';
-import { groupBy } from '../../../src/base/collections/group-by.ts';
 import type { Listing, Operation } from './record.ts';
 
 export type Wrong =
@@ -48,7 +47,7 @@ interface Evidence {
  * @param capacity the number of addresses
  */
 export function check(operations: readonly Operation[], listings: readonly Listing[], capacity: number): Violation[] {
-  const requests = groupBy(operations, ({ owner }) => owner);
+  const requests = Map.groupBy(operations, ({ owner }) => owner);
   const owners = [
     ...new Set([
       ...requests.keys(),
@@ -100,8 +99,8 @@ function wrongWithin({ where, ended, held: allocations }: Listing): Violation[] 
 }
 
 function contradictions(certain: readonly Certainty[], evidence: readonly Evidence[]): Violation[] {
-  const byOwner = groupBy(certain, ({ owner }) => owner);
-  const byIp = groupBy(certain, ({ ip }) => ip);
+  const byOwner = Map.groupBy(certain, ({ owner }) => owner);
+  const byIp = Map.groupBy(certain, ({ ip }) => ip);
   return evidence.flatMap((reported) => {
     const { owner, ip } = reported;
     const covers = ({ from, to }: Certainty) => from <= reported.began && reported.ended <= to;
@@ -124,7 +123,7 @@ function contradictions(certain: readonly Certainty[], evidence: readonly Eviden
 /** Pairs of certain periods in which different owners have one address. */
 function overlaps(certain: readonly Certainty[]): Violation[] {
   const found: Violation[] = [];
-  for (const [ip, holds] of groupBy(certain, (hold) => hold.ip)) {
+  for (const [ip, holds] of Map.groupBy(certain, (hold) => hold.ip)) {
     if (ip === undefined) continue;
     let last: Certainty | undefined;
     for (const hold of holds.toSorted((a, b) => a.from - b.from)) {

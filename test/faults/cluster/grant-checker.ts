@@ -1,6 +1,5 @@
 import { type Violation, wrong } from './checker.ts';
 import type { Act, Grant, Story, Tenure } from './grants.ts';
-import { groupBy } from '../../../src/base/collections/group-by.ts';
 
 /** How far the clock of a node may be ahead of ours. */
 const EARLY_MS = 1_000;
@@ -33,7 +32,7 @@ interface Evidence extends Omit<Hold, 'from' | 'to'> {
  *                        EARLY_MS before, LATE_MS behind
  */
 export function checkGrants(acts: readonly Act[], stories: readonly Story[]): Violation[] {
-  const byHolder = groupBy(acts, ({ holder }) => holder);
+  const byHolder = Map.groupBy(acts, ({ holder }) => holder);
   const holds = [...byHolder.values()].flatMap(holdsOf);
   const evidence = [...acts.flatMap(toldBy), ...stories.flatMap((story) => listedIn(story, acts))];
   return [
@@ -100,8 +99,8 @@ function listedIn({ where, tenures, began, ended }: Story, acts: readonly Act[])
 }
 
 function contradictions(holds: readonly Hold[], evidence: readonly Evidence[]): Violation[] {
-  const byHolder = groupBy(holds, ({ holder }) => holder);
-  const byNetwork = groupBy(
+  const byHolder = Map.groupBy(holds, ({ holder }) => holder);
+  const byNetwork = Map.groupBy(
     holds.filter(({ grant }) => grant !== undefined),
     ({ network }) => network,
   );
@@ -126,7 +125,7 @@ function contradictions(holds: readonly Hold[], evidence: readonly Evidence[]): 
 function overlaps(holds: readonly Hold[]): Violation[] {
   const found: Violation[] = [];
   const allocated = holds.filter(({ grant }) => grant !== undefined);
-  for (const some of groupBy(allocated, ({ network }) => network).values()) {
+  for (const some of Map.groupBy(allocated, ({ network }) => network).values()) {
     let open: Hold[] = [];
     for (const hold of some.toSorted((a, b) => a.from - b.from)) {
       open = open.filter(({ to }) => to > hold.from);
@@ -165,7 +164,7 @@ function halvesIn({ where, ended, tenures }: Story, acts: readonly Act[]): Viola
 
 function whole(acts: readonly Act[]): Act[][] {
   const some = acts.filter(({ isWhole, verb }) => isWhole && verb === 'allocate');
-  return [...groupBy(some, ({ request }) => request).values()];
+  return [...Map.groupBy(some, ({ request }) => request).values()];
 }
 
 /**

@@ -1,6 +1,5 @@
 import { type Violation, wrong } from './checker.ts';
 import type { Act, Story } from './grants.ts';
-import { groupBy } from '../../../src/base/collections/group-by.ts';
 
 /** All machines have this process's clock. A node whose clock a fault has changed learns the time from the others, a little late. */
 const TOLERANCE_MS = 2_000;
@@ -10,7 +9,7 @@ const TOLERANCE_MS = 2_000;
  * owner's first request has begun, and before the first response that shows the result.
  */
 export function checkTimes(acts: readonly Act[], stories: readonly Story[]): Violation[] {
-  const byHolder = groupBy(acts, ({ holder }) => holder);
+  const byHolder = Map.groupBy(acts, ({ holder }) => holder);
   const found: Violation[] = [];
   const compare = (holder: string, what: string, time: number, known: number) => {
     const asked = byHolder.get(holder)?.[0]?.began ?? -Infinity;

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../src/base/collections/group-by.ts';
 import type { Client } from '../../../src/client/client.ts';
 
 /** The text of each VM, network, and other object of a site, without what differs from run to run. */
@@ -24,7 +23,7 @@ export async function stateOf(client: Client): Promise<State> {
       renumbering: renumberings.find((each) => isOwn(each) || each.to_network_id === network.id)?.status,
     };
   }
-  for (const [name, own] of groupBy(allocations, ({ vm_id, ip }) => (vm_id ? `VM ${vm_id}` : `device ${ip}`))) {
+  for (const [name, own] of Map.groupBy(allocations, ({ vm_id, ip }) => (vm_id ? `VM ${vm_id}` : `device ${ip}`))) {
     objects[name] = own;
   }
 

@@ -7,7 +7,6 @@
  *
  * vm-host.ts keeps a VM's addresses on one host, and ../../allocations/vm-addresses.ts releases them together.
  */
-import { groupBy } from '../../../base/collections/group-by.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { declaredPosition } from '../../pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../../pool/allocation/located-allocation.ts';
@@ -44,7 +43,7 @@ export function addressesWithId(
 export function vmsAmong(realms: Realms, all: readonly LocatedAllocation[]): OneVm[] {
   if (all.length < 2) return all.length === 0 ? [] : [all];
 
-  const parts = [...groupBy(all, ({ network }) => realms.keyOf(network)).values()].flatMap(splitByHost);
+  const parts = [...Map.groupBy(all, ({ network }) => realms.keyOf(network)).values()].flatMap(splitByHost);
   const tenantsOf = (vm: OneVm) => new Set(vm.flatMap(({ network }) => realms.tenantOf(network) ?? []));
   const isJoined = (a: OneVm, b: OneVm) =>
     realms.of([...a, ...b]).length > 1 && (haveSameHost(a, b) || haveSameDeclaration(a, b));
@@ -52,7 +51,7 @@ export function vmsAmong(realms: Realms, all: readonly LocatedAllocation[]): One
   return clustersOf(parts, isJoined).flatMap((cluster) => {
     if (tenantsOf(cluster.flat()).size < 2) return [cluster.flat()];
     // Nothing tells to which of several tenants an address without a tenant belongs.
-    const byTenant = groupBy(cluster, (part) => [...tenantsOf(part)].join());
+    const byTenant = Map.groupBy(cluster, (part) => [...tenantsOf(part)].join());
     return [...byTenant.values()].flatMap((own) => clustersOf(own, isJoined).map((each) => each.flat()));
   });
 }
@@ -90,13 +89,13 @@ function splitByHost(all: readonly LocatedAllocation[]): OneVm[] {
   if (all.every(({ allocation }) => isUuid(allocation.vm_id))) return [all];
 
   const placed = all.filter(({ allocation }) => placesVm(allocation.attributes));
-  const byPlace = groupBy(placed, ({ allocation }) => placedOn(allocation.attributes).join(' '));
+  const byPlace = Map.groupBy(placed, ({ allocation }) => placedOn(allocation.attributes).join(' '));
   const hostSets = clustersOf([...byPlace.values()], haveSameHost).map((cluster) => hostsOfVm(cluster.flat()));
   if (hostSets.length < 2) return [all];
 
   const indexOf = ({ allocation }: LocatedAllocation) =>
     hostSets.findIndex((hosts) => hosts.has(allocation.attributes.host ?? ''));
-  return [...groupBy(all, indexOf).values()];
+  return [...Map.groupBy(all, indexOf).values()];
 }
 
 function haveSameHost(a: OneVm, b: OneVm): boolean {

@@ -1,5 +1,4 @@
 // Finds a NIC whose addresses have different MACs. The guest has only one of them, so DHCP and the VM's configuration miss an address.
-import { groupBy } from '../../../base/collections/group-by.ts';
 import type { Realms } from '../../../core/engine/scope/realms.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
@@ -18,7 +17,7 @@ export function findSplitNic(realms: Realms, all: readonly LocatedAllocation[]):
 
   const keyOf = ({ network, allocation: { nic, attributes } }: LocatedAllocation) =>
     JSON.stringify([realms.keyOf(network), attributes.host, nic]);
-  for (const [first, ...others] of groupBy(withMac, keyOf).values()) {
+  for (const [first, ...others] of Map.groupBy(withMac, keyOf).values()) {
     const second = first && others.find((each) => macOf(each) !== macOf(first));
     if (!first || !second) continue;
 

@@ -4,14 +4,6 @@ import { PoolError } from '../../../../base/errors.ts';
 import { NEWEST } from '../../formats.ts';
 import type { DomainEvent } from '../../reducers.ts';
 
-// Node.js 21.0 to 22.1 can run a client, but lack `zlib.crc32`. Fail here, before such a version tries to read a journal.
-if (typeof crc32 !== 'function') {
-  throw new PoolError(
-    'usage',
-    `Node.js ${process.versions.node} cannot run the service or open its data: install Node.js 22.2 or later`,
-  );
-}
-
 /*
  * A journal is a text file with one JSON object per line:
  *
