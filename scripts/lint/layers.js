@@ -166,15 +166,7 @@ export const PACKAGES = {
   'server/succession/': ['async-mutex', 'pino'],
   'server/auto-tls/': ['@peculiar/x509', 'reflect-metadata'],
   'server/wiring/': ['@opentelemetry', 'ioredis', 'light-my-request', 'pino'],
-  'cli/': [
-    '@rgrove/parse-xml',
-    'cli-progress',
-    'csv-stringify',
-    'fast-string-truncated-width',
-    'picocolors',
-    'sade',
-    'yaml',
-  ],
+  'cli/': ['@rgrove/parse-xml', 'cli-progress', 'csv-stringify', 'fast-string-truncated-width', 'sade', 'yaml'],
 };
 
 /**

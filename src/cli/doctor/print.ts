@@ -1,28 +1,23 @@
-import colors from 'picocolors';
+import { styleText } from 'node:util';
 import { plural } from '../../base/plural.ts';
 import { remedyText } from '../../base/remedy.ts';
 import type { Output } from '../output/output.ts';
 import { printable } from '../output/printable.ts';
 import { wrap } from '../help/wrap.ts';
-import { type Diagnosis, type DiagnosisLevel, NOT_SET_UP, SITE } from './diagnosis.ts';
+import { type Diagnosis, NOT_SET_UP, SITE } from './diagnosis.ts';
 
 const LEVEL_WIDTH = 'warning'.length;
+const STYLES = { ok: 'green', unknown: 'dim', warning: 'yellow', problem: 'red' } as const;
 
 /** Prints one line for each finding, with its remedy below it. @param open the number of warnings and problems */
 export async function printDiagnoses(out: Output, findings: readonly Diagnosis[], open: number): Promise<void> {
   const { stdout, columns } = out;
-  const color = colors.createColors(stdout.isTTY === true && colors.isColorSupported);
-  const paint: Readonly<Record<DiagnosisLevel, (text: string) => string>> = {
-    ok: color.green,
-    unknown: color.dim,
-    warning: color.yellow,
-    problem: color.red,
-  };
   const width = Math.max(...findings.map(({ about }) => about.length));
   const indent = LEVEL_WIDTH + width + 4;
   for (const { about, level, what, ...advice } of findings) {
     const remedy = remedyText(advice);
-    const name = `${paint[level](level.padEnd(LEVEL_WIDTH))}  ${about.padEnd(width)}`;
+    const label = level.padEnd(LEVEL_WIDTH);
+    const name = `${stdout.isTTY === true ? styleText(STYLES[level], label) : label}  ${about.padEnd(width)}`;
     await out.line(`${name}  ${wrap(printable(what), indent, columns)}`);
     if (remedy !== undefined) await out.line(`${' '.repeat(indent)}→ ${wrap(printable(remedy), indent + 2, columns)}`);
   }

@@ -1,4 +1,4 @@
-import colors from 'picocolors';
+import { styleText } from 'node:util';
 import { wrap } from '../help/wrap.ts';
 import { printable } from './printable.ts';
 import { blankColumnsIn, cellOf, fit, layOutColumns, type ListLayout, type OutputColumn, widthOf } from './table.ts';
@@ -93,7 +93,6 @@ function forPipe<T>(columns: readonly OutputColumn<T>[], first: readonly T[]): F
 }
 
 function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[], available: number): Formatter<T> {
-  const color = colors.createColors(colors.isColorSupported);
   const rowsOf = (item: T) =>
     transposed(
       columns.map(({ cell, readable = cell, lines }) =>
@@ -117,7 +116,7 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
         return paint(place === shown.length - 1 ? padded.trimEnd() : padded, at);
       })
       .join('  ');
-  const head = () => line(heads, (text) => color.bold(text));
+  const head = () => line(heads, (text) => styleText('bold', text));
 
   // A later row may need another column, or a wider one, as an IPv6 address does after a thousand IPv4 addresses.
   const needsRoom = (cells: readonly string[]) =>
@@ -143,7 +142,7 @@ function forTerminal<T>(columns: readonly OutputColumn<T>[], first: readonly T[]
     const hasSameColumns = fitted.length === before.length && fitted.every(({ at }, place) => at === before[place]?.at);
     const paint = (text: string, at: number) => {
       const name = columns[at]?.color?.(item);
-      return name === undefined ? text : color[name](text);
+      return name === undefined ? text : styleText(name, text);
     };
     return [...(hasSameColumns ? [] : [head()]), ...rows.flatMap(wrapped).map((cells) => line(cells, paint))];
   };

@@ -1,5 +1,5 @@
 // Prints the result of `ippool why`.
-import colors from 'picocolors';
+import { styleText } from 'node:util';
 import {
   applicableLinksOf,
   type ChainLink,
@@ -22,6 +22,7 @@ import type { Output } from '../output/output.ts';
 import { oneLine, printable } from '../output/printable.ts';
 
 const STATUS_WIDTH = 'unknown'.length;
+const STYLES = { ok: 'green', broken: 'red', unknown: 'yellow', skipped: 'dim', note: 'dim' } as const;
 const TITLE_WIDTH = 'Allocation'.length;
 const INDENT = STATUS_WIDTH + TITLE_WIDTH + 6;
 const TARGET_TITLES = { guest: 'Guest', gateway: 'Gateway' } as const;
@@ -53,16 +54,15 @@ type Row = Pick<ChainLink, 'text' | 'remedy'> & {
 export async function printChain(out: Output, client: Client, { chain, vm, probes }: Result): Promise<void> {
   const { vm_id, links, refused_start: refused } = chain;
   const isForPeople = out.stdout.isTTY === true;
-  const color = colors.createColors(isForPeople && colors.isColorSupported);
-  const paint = { ok: color.green, broken: color.red, unknown: color.yellow, skipped: color.dim, note: color.dim };
   const fit = (text: string, indent = 0) => wrapAdvice(printable(text), indent, out.columns);
   const names = new AdvisedNames(client);
   const named = (text: string) => (isForPeople ? names.apply(text) : Promise.resolve(text));
 
   const printLine = (text: string): unknown => out.line(text);
   const printRow = async ({ title, status, text, remedy }: Row, print = printLine) => {
+    const label = status.padEnd(STATUS_WIDTH);
     await print(
-      `  ${paint[status](status.padEnd(STATUS_WIDTH))}  ${title.padEnd(TITLE_WIDTH)}  ${fit(await out.named(text), INDENT)}`,
+      `  ${isForPeople ? styleText(STYLES[status], label) : label}  ${title.padEnd(TITLE_WIDTH)}  ${fit(await out.named(text), INDENT)}`,
     );
     if (remedy !== null) await print(`${' '.repeat(INDENT)}→ ${fit(await named(remedy), INDENT + 2)}`);
   };
