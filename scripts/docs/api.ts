@@ -150,7 +150,7 @@ function responses(endpoint: Endpoint): string[] {
   for (const [status, schema] of Object.entries<Schema | null>(schemas)) {
     const text =
       contentType === undefined ? responseText(schema, (names) => fieldsText(endpoint, names)) : code(contentType);
-    statuses.set(text, [...(statuses.get(text) ?? []), status]);
+    statuses.getOrInsert(text, []).push(status);
   }
   const isList = Object.values<Schema | null>(schemas).some((schema) => schema?.items);
   const types = [

@@ -227,7 +227,7 @@ function parseTarget(text: string): string | undefined {
 
 /** `*` is refused, because it would let every web page that a user visits call the service. */
 function parseOrigin(text: string): string | undefined {
-  return URL.canParse(text) && new URL(text).origin === text ? text : undefined;
+  return URL.parse(text)?.origin === text ? text : undefined;
 }
 
 function parseUrl(text: string): string | undefined {

@@ -101,7 +101,7 @@ export function isLoginFor(login: SavedLogin, url: string): boolean {
 
 /** Compares the scheme, host, port, and path. Behind a proxy, another path may be another service. */
 export function isSameServer(one: string, other: string): boolean {
-  const canonical = (url: string) => withoutPage(URL.canParse(url) ? new URL(url).href : url);
+  const canonical = (url: string) => withoutPage(URL.parse(url)?.href ?? url);
   return canonical(one) === canonical(other);
 }
 

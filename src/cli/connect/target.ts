@@ -134,7 +134,7 @@ function serverIn(env: NodeJS.ProcessEnv): string | undefined {
 export function normalizeServerUrl(text: string, source: string, scheme: 'http' | 'https' = 'http'): string {
   if (/^unix:\/./.test(text)) return text;
   const written = /^(?:unix:|\w+:\/\/)/.test(text) ? text : `${scheme}://${text}`;
-  const url = URL.canParse(written) ? new URL(written) : undefined;
+  const url = URL.parse(written);
   if (url && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') {
     return written.replace(/[?#].*/s, '');
   }

@@ -66,7 +66,7 @@ function checkAdviceFor(urls: readonly string[]): string {
 /** Whether all URLs point to the given host, judging by its name and by the addresses that the name resolves to. */
 async function areOn(host: string, urls: readonly string[]): Promise<boolean> {
   const shortOf = (name: string) => (isIP(name) === 0 ? name.toLowerCase().replace(/\..*/, '') : name);
-  const names = urls.map((url) => (URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : ''));
+  const names = urls.map((url) => URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '');
   if (names.every((name) => shortOf(name) === shortOf(host))) return true;
   const addressesOf = async (name: string) => {
     const resolve = () => lookup(name, { all: true }).catch(() => []);

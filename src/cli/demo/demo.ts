@@ -25,11 +25,7 @@ export async function startDemo(port: string, fatal: (error: PoolError) => void)
   );
 
   const agents = new Map<string, DemoAgent>();
-  const agentOf = (host: string) => {
-    const agent = agents.get(host) ?? new DemoAgent(service.url, host);
-    agents.set(host, agent);
-    return agent;
-  };
+  const agentOf = (host: string) => agents.getOrInsertComputed(host, () => new DemoAgent(service.url, host));
 
   try {
     for (const [time, run] of storyOf(new Client({ server: service.url, actor: 'operator' }), agentOf)) {

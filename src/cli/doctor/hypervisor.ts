@@ -92,11 +92,8 @@ function checksFor(settings: AgentSettings, segments: readonly SetupSegment[], p
     ({ libvirt_network, bridge }) => libvirt_network === undefined && bridge !== undefined,
   );
   const firewalls = new Map<ServedBinding, Promise<Diagnosis[]>>();
-  const firewallOf = (served: ServedBinding) => {
-    const findings = firewalls.get(served) ?? checkFirewallOf(served, programs);
-    firewalls.set(served, findings);
-    return findings;
-  };
+  const firewallOf = (served: ServedBinding) =>
+    firewalls.getOrInsertComputed(served, () => checkFirewallOf(served, programs));
   const links = lazily(() => readHostInterfaces(programs));
   const dhcp = { code: 'hosts_not_in_step', graceMs: RESTART_MS, effect: () => routerRiskOn(bindings) } as const;
   const [platform, hooks] =

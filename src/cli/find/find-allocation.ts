@@ -77,11 +77,8 @@ export interface NamedAllocations {
  */
 export async function allocationsNamed(client: Client, text: string, place: SearchArea): Promise<NamedAllocations> {
   if (parseAddress(text)) return { allocations: [] };
-  const matching = async (filter: { readonly vm_id: string } | { readonly hostname: string }) => {
-    const found: NetworkAllocation[] = [];
-    for await (const allocation of client.allocations.list({ ...place, ...filter })) found.push(allocation);
-    return found;
-  };
+  const matching = (filter: { readonly vm_id: string } | { readonly hostname: string }) =>
+    Array.fromAsync(client.allocations.list({ ...place, ...filter }));
   const vm_id = await ownVmIdOf(client, text, place.vrf);
   const ofVm = await matching({ vm_id }).catch(returnRefusal);
   if (ofVm instanceof ApiError) return { allocations: [] };

@@ -147,7 +147,7 @@ async function idsByHostName(client: Client, vrf: string | undefined): Promise<M
   const ids = new Map<string, string[]>();
   for await (const { vm_id, hostname } of client.vms.list({ vrf })) {
     const name = hostname?.toLowerCase();
-    if (name !== undefined) ids.set(name, [...(ids.get(name) ?? []), vm_id]);
+    if (name !== undefined) ids.getOrInsert(name, []).push(vm_id);
   }
   return ids;
 }

@@ -111,12 +111,7 @@ function rowOf(fields: Fields, ip: string | undefined, file: string, line: numbe
  * become its subnets.
  */
 export function toResources(rows: readonly PhpIpamRow[]): Resource[] {
-  const byNetwork = new Map<string, PhpIpamRow[]>();
-  for (const row of rows) {
-    const own = byNetwork.get(row.network.id) ?? [];
-    own.push(row);
-    byNetwork.set(row.network.id, own);
-  }
+  const byNetwork = Map.groupBy(rows, (row) => row.network.id);
   return [...byNetwork].flatMap(([id, own]) => resourcesOf({ id, name: own[0]?.network.name ?? id }, own));
 }
 

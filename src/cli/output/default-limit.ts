@@ -18,8 +18,7 @@ export async function listNewest<T>(
 ): Promise<void> {
   if (limit !== undefined) return out.list(load(limit), layout);
 
-  const entries: T[] = [];
-  for await (const entry of load(DEFAULT_ENTRIES + 1)) entries.push(entry);
+  const entries = await Array.fromAsync(load(DEFAULT_ENTRIES + 1));
   await out.list(entries.slice(0, DEFAULT_ENTRIES), layout);
   if (entries.length > DEFAULT_ENTRIES) {
     out.warn(`Only the newest ${DEFAULT_ENTRIES} entries are shown: use --limit to see more`);

@@ -17,8 +17,7 @@ export async function sorted<T>(
   { isReverse, limit }: { readonly isReverse: boolean; readonly limit: number },
 ): Promise<T[]> {
   if (!textOf) {
-    const all: T[] = [];
-    for await (const item of items) all.push(item);
+    const all = await Array.fromAsync(items);
     return (isReverse ? all.reverse() : all).slice(0, limit);
   }
   const { compare } = new Intl.Collator('en', { numeric: true });

@@ -22,7 +22,7 @@ export function installedProgram(): string | undefined {
 export function withPackagePaths(text: string): string {
   return text
     .replaceAll(`${LOCAL.folder}/config/`, `${PACKAGE.folder}/config/`)
-    .replaceAll(new RegExp(`${LOCAL.program}(?![\\w.-])`, 'g'), PACKAGE.program);
+    .replaceAll(new RegExp(`${RegExp.escape(LOCAL.program)}(?![\\w.-])`, 'g'), PACKAGE.program);
 }
 
 /** Returns a step that replaces the paths of an npm installation with those of the Debian package, in a user's file or symbolic link. */

@@ -94,8 +94,9 @@ export function offerFinder(): (segment: SetupSegment) => Promise<readonly DhcpO
   const searches = new Map<string, Promise<DhcpOffer[] | undefined>>();
   return async (segment) => {
     // Ignore a failure: setup does not need the result, and doctor reports why a search fails.
-    const search = searches.get(segment.bridge) ?? findOtherServers(bindingOf(segment)).catch(() => undefined);
-    searches.set(segment.bridge, search);
+    const search = searches.getOrInsertComputed(segment.bridge, () =>
+      findOtherServers(bindingOf(segment)).catch(() => undefined),
+    );
     return (await search) ?? [];
   };
 }

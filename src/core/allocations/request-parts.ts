@@ -41,8 +41,7 @@ export function requestPartsOf(
   const shared = new Map(parts.filter((part) => !part.isForwarded && part.subject).map((part) => [part.subject, part]));
   return parts.map((part) => {
     if (!part.isForwarded || part.subject === undefined) return part;
-    const first = shared.get(part.subject) ?? part;
-    shared.set(part.subject, first);
+    const first = shared.getOrInsert(part.subject, part);
     return first.request.network === part.request.network ? part : first;
   });
 }

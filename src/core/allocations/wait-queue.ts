@@ -104,8 +104,7 @@ export class AllocationWaitQueue {
       if (!isFull(error) || signal.aborted || !this.#makeRoom(caller)) throw error;
 
       begins();
-      const queue = this.#queues.get(name) ?? new Queue(networks);
-      this.#queues.set(name, queue);
+      const queue = this.#queues.getOrInsertComputed(name, () => new Queue(networks));
       this.#start();
       return await waitIn(queue, { caller, signal, refusal: error }, allocate).finally(() => {
         if (queue.size === 0 && this.#queues.get(name) === queue) this.#queues.delete(name);

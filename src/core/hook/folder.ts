@@ -53,9 +53,7 @@ export class HookFolder {
 
   /** Returns no entries if the file is damaged, or if the hook has not sent it. */
   entriesOf({ name }: SavedFile): readonly SavedEntry[] {
-    const entries = this.#entries.get(name) ?? this.call.entriesOf(name);
-    this.#entries.set(name, entries);
-    return entries;
+    return this.#entries.getOrInsertComputed(name, () => this.call.entriesOf(name));
   }
 
   /** The number of changes so far. A file that replaces another counts once. */
@@ -84,7 +82,7 @@ export class HookFolder {
     const vmId = vmOfFile(name);
     const address = parseFileName(name);
     const isOutdated = this.boot !== '' && (address?.boot ?? this.boot) !== this.boot;
-    const files = this.#byVm.get(vmId) ?? new Map<string, SavedFile>();
-    this.#byVm.set(vmId, files.set(name, { name, vmId, address, isOutdated }));
+    const files = this.#byVm.getOrInsertComputed(vmId, () => new Map());
+    files.set(name, { name, vmId, address, isOutdated });
   }
 }

@@ -67,7 +67,7 @@ export class ListComparison {
   /** A list without a host may have been made on one host, and then knows nothing about the others. */
   async #spareUnlistedHosts(slicer: TimeSlicer): Promise<void> {
     const { ids, vms, scope } = this.#list;
-    const unlisted = new Set([...this.#hostsOfMissing].filter((host) => !this.#hostsOfListed.has(host)));
+    const unlisted = this.#hostsOfMissing.difference(this.#hostsOfListed);
 
     // A host's listed VMs may all be in networks that were not compared.
     for (const id of ids) {

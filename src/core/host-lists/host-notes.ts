@@ -154,9 +154,7 @@ export class HostNotes {
     if (key !== this.#encoded.key) this.#encoded = { key, byHost: new Map() };
 
     const { byHost } = this.#encoded;
-    const encoded = byHost.get(`${realm} ${host}`) ?? encodeReporters(this.#toAwait(realm), host);
-    byHost.set(`${realm} ${host}`, encoded);
-    return encoded;
+    return byHost.getOrInsertComputed(`${realm} ${host}`, () => encodeReporters(this.#toAwait(realm), host));
   }
 
   /** Returns the reporters that a loss must await, as far as a realm may know them. */

@@ -39,9 +39,5 @@ export function skipTestOf({ request, source, scope, vms, agents }: ReceivedList
 
   // Deciding again for each address of a VM would take quadratic time.
   const decided = new Map<string, boolean>();
-  return ({ vm_id }) => {
-    const isSkipped = decided.get(vm_id) ?? vms.of(scope, vm_id).some(isReleasedByOther);
-    decided.set(vm_id, isSkipped);
-    return isSkipped;
-  };
+  return ({ vm_id }) => decided.getOrInsertComputed(vm_id, () => vms.of(scope, vm_id).some(isReleasedByOther));
 }

@@ -93,8 +93,8 @@ function indexOf(facts: readonly ListFact[], roster: Roster): WithheldIndex {
 
   const index: WithheldIndex = new Map();
   for (const fact of [...justified.values(), ...stored]) {
-    const ofNetwork = index.get(fact.networkId) ?? new Map<bigint, Withheld>();
-    index.set(fact.networkId, ofNetwork.set(parseAddress(fact.ip)?.value ?? 0n, fact));
+    const ofNetwork = index.getOrInsertComputed(fact.networkId, () => new Map());
+    ofNetwork.set(parseAddress(fact.ip)?.value ?? 0n, fact);
   }
   return index;
 }

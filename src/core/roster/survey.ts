@@ -117,7 +117,7 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
   const programsByHost = new Map<string, Set<GuestProgram>>();
   const found = { address: false, host: false, unofferedVm: false };
   const add = (host: string, program: GuestProgram) =>
-    programsByHost.set(host, (programsByHost.get(host) ?? new Set()).add(program));
+    programsByHost.getOrInsertComputed(host, () => new Set()).add(program);
 
   for (const allocation of network.allocations()) {
     const { vm_id, attributes } = allocation;

@@ -212,9 +212,13 @@ export class Observed implements ObservedState {
 
 function listingOf({ listings }: ProviderSource, { account, region, kind }: ListingId): KnownListing {
   const key = listingKey({ account, region, kind });
-  let listing = listings.get(key);
-  if (!listing) listings.set(key, (listing = { account, region, kind, sightings: new Map(), completed: undefined }));
-  return listing;
+  return listings.getOrInsertComputed(key, () => ({
+    account,
+    region,
+    kind,
+    sightings: new Map(),
+    completed: undefined,
+  }));
 }
 
 function complete(source: ProviderSource, { accounts, regions, kinds, sync, listed_at }: ListingsCompleted): void {

@@ -121,7 +121,7 @@ export function coveredUrls(tls: Directions['tls'], port: string): string[] {
 }
 
 export function distinct(urls: readonly string[]): string[] {
-  return [...new Set(urls.filter((url) => URL.canParse(url)).map((url) => new URL(url).href.replace(/\/$/, '')))];
+  return [...new Set(urls.flatMap((url) => URL.parse(url)?.href.replace(/\/$/, '') ?? []))];
 }
 
 /**

@@ -77,7 +77,7 @@ function withoutDot(name: string): string {
 }
 
 function hostOfOrigin(origin: string): string | undefined {
-  return URL.canParse(origin) ? new URL(origin).host : undefined;
+  return URL.parse(origin)?.host;
 }
 
 function foreignOriginError(field: string, value: string, remedy: string): PoolError {

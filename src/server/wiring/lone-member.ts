@@ -100,8 +100,7 @@ async function serve<T>(data_dir: string, binary: string, work: (url: string) =>
 
 /** Runs a member until `work` is done. @param tls for connections to the member @param work receives the member's URL */
 async function run<T>(settings: MemberSettings, tls: Tls | undefined, work: (url: string) => Promise<T>): Promise<T> {
-  let fatal: (error: PoolError) => void = () => undefined;
-  const ended = new Promise<never>((_, reject) => (fatal = reject));
+  const { promise: ended, reject: fatal } = Promise.withResolvers<never>();
   const member = new MemberProcess({ ...settings, fatal, log: () => undefined, clock: () => performance.now() });
 
   const url = memberEndpointOf(settings);

@@ -35,7 +35,7 @@ const MAX_ADDRESSES_OF_DEVICE = 16;
 
 export function neighborClues(neighbors: readonly { readonly ip: string; readonly mac: string }[]): Clue[] {
   const byMac = new Map<string, Set<string>>();
-  for (const { ip, mac } of neighbors) byMac.set(mac, (byMac.get(mac) ?? new Set<string>()).add(ip));
+  for (const { ip, mac } of neighbors) byMac.getOrInsertComputed(mac, () => new Set()).add(ip);
   return [...byMac]
     .filter(([, ips]) => ips.size <= MAX_ADDRESSES_OF_DEVICE)
     .flatMap(([mac, ips]) => [...ips].map((ip): Clue => ({ ip, mac, source: 'neighbor' })));

@@ -65,7 +65,7 @@ export async function answersAt({ url, ca }: ServiceEndpoint): Promise<boolean> 
 
 /** Whether a URL leads to this port of this machine. */
 export async function isThisService(url: string, port: number): Promise<boolean> {
-  return URL.canParse(url) && new URL(url).port === String(port) && leadsHere(urlHostnameOf(url));
+  return URL.parse(url)?.port === String(port) && leadsHere(urlHostnameOf(url));
 }
 
 export function urlHostnameOf(url: string): string {

@@ -117,8 +117,7 @@ export class InFlight {
 
   async #close(ids: readonly string[]): Promise<void> {
     this.#closed?.open();
-    let open = (): void => undefined;
-    const opened = new Promise<void>((resolve) => (open = resolve));
+    const { promise: opened, resolve: open } = Promise.withResolvers<void>();
     this.#closed = { ids, opened, open };
 
     for (let earlier = this.anyIn(ids); earlier; earlier = this.anyIn(ids)) await earlier;

@@ -51,7 +51,7 @@ const DISTRUST = /CERT|SELF_SIGNED|UNABLE_TO_|ERR_TLS_|ERR_SSL_|EPROTO/;
  *   aborted
  */
 export async function requestJson(url: string | URL, request: JsonRequest): Promise<JsonResponse> {
-  const target = URL.canParse(String(url)) ? new URL(url) : undefined;
+  const target = URL.parse(String(url));
   if (target?.protocol !== 'http:' && target?.protocol !== 'https:') {
     throw new ProviderError('denied', 'The API address must be a URL that begins with http:// or https://');
   }

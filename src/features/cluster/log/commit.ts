@@ -7,30 +7,25 @@ export class Commit {
   readonly text: string;
   /** When the commit was queued, in milliseconds on a monotonic clock. */
   readonly since: number;
-  readonly settled: Promise<void>;
+  readonly #outcome = Promise.withResolvers<void>();
+  readonly settled = this.#outcome.promise;
   isSettled = false;
-  #resolve: () => void = () => undefined;
-  #reject: (error: PoolError) => void = () => undefined;
 
   /** @throws PoolError `commit_too_large` */
   constructor(unit: CommitUnit, since: number) {
     this.unit = unit;
     this.text = unitText(unit);
     this.since = since;
-    this.settled = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
   }
 
   resolve(): void {
     this.isSettled = true;
-    this.#resolve();
+    this.#outcome.resolve();
   }
 
   /** @param error defaults to `conflict`, which means that another node's change came first */
   reject(error = new PoolError('conflict', 'Another node made a conflicting change first: nothing was changed')): void {
     this.isSettled = true;
-    this.#reject(error);
+    this.#outcome.reject(error);
   }
 }

@@ -122,8 +122,8 @@ export class AddressBook {
   changeVm(before: VmRecord | undefined, after: VmRecord): void {
     for (const entry of before?.dhcp ?? []) this.#users.get(addressKeyOf(entry))?.delete(after.id);
     for (const entry of after.dhcp) {
-      const users = this.#users.get(addressKeyOf(entry)) ?? new Map<string, VmRecord>();
-      this.#users.set(addressKeyOf(entry), users.set(after.id, after));
+      const users = this.#users.getOrInsertComputed(addressKeyOf(entry), () => new Map());
+      users.set(after.id, after);
     }
     for (const entry of [...(before?.dhcp ?? []), ...after.dhcp]) {
       if (this.#users.get(addressKeyOf(entry))?.size === 0) this.#users.delete(addressKeyOf(entry));

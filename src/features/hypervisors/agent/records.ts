@@ -89,8 +89,7 @@ export class Records {
   /** Runs the changes of one VM in the order of their calls. @param change gets an empty record for an unknown VM */
   async lock<T>(vmId: string, change: (record: VmRecord) => Promise<T>): Promise<T> {
     const id = foldVm(vmId);
-    const mutex = this.#mutexes.get(id) ?? new Mutex();
-    this.#mutexes.set(id, mutex);
+    const mutex = this.#mutexes.getOrInsertComputed(id, () => new Mutex());
     try {
       return await mutex.runExclusive(() => change(this.#current(id)));
     } finally {

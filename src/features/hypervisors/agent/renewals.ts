@@ -19,8 +19,7 @@ export class Renewals {
    */
   givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries, hasUnservedNic = false): Remembered[] {
     if (state !== 'running') return [];
-    const first = this.#first.get(retired) ?? new Map<string, string>();
-    this.#first.set(retired, first);
+    const first = this.#first.getOrInsertComputed(retired, () => new Map());
     // Only a changed expiry proves a renewal. A lease that appears may be an old one that an earlier read missed, because dnsmasq rewrites
     // its file in place.
     const renewed = dhcp.filter((entry) => {

@@ -135,7 +135,7 @@ export function splitServers(text: string): string[] {
 export function problemOfNodes(server: string[]): string | undefined {
   const seen = new Set<string>();
   for (const text of serversOf({ server })) {
-    const url = /^https?:\/\/[^\s,?#]+$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
+    const url = /^https?:\/\/[^\s,?#]+$/.test(text) ? URL.parse(text) : null;
     if (!url) {
       return `lists ${JSON.stringify(text)}: name each node by an http or https URL, such as https://ippool1:8080`;
     }

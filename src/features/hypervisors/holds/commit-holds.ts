@@ -270,9 +270,7 @@ export class CommitHolds {
   }
 
   #changedHoldsIn(network: Network): Map<bigint, HeldAddress | undefined> {
-    const changed = this.#changedHolds.get(network) ?? new Map<bigint, HeldAddress | undefined>();
-    this.#changedHolds.set(network, changed);
-    return changed;
+    return this.#changedHolds.getOrInsertComputed(network, () => new Map());
   }
 }
 

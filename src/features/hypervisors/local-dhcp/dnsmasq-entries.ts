@@ -144,8 +144,7 @@ export class DnsmasqEntries {
     if (vm_id === '') return undefined;
     const tenant = this.#options.tenants.nameOf(network);
     const key = `${tenant ?? ''} ${vm_id}`;
-    const nics = this.#nics.get(key) ?? this.#nicsOf(vm_id, tenant);
-    this.#nics.set(key, nics);
+    const nics = this.#nics.getOrInsertComputed(key, () => this.#nicsOf(vm_id, tenant));
     return defaultRouteOf(nics, { vrf: network.vrf, ip: network.ipAt(offset) });
   }
 
@@ -174,7 +173,7 @@ export class DnsmasqEntries {
     const address = this.#served.addressOf(network, allocation);
     const { mac } = allocation.attributes;
     if (address && mac !== undefined && isSharedMac(network, mac)) {
-      this.#sharedMacs.set(network, (this.#sharedMacs.get(network) ?? new Set<string>()).add(mac));
+      this.#sharedMacs.getOrInsertComputed(network, () => new Set()).add(mac);
     }
     return (
       subnet &&

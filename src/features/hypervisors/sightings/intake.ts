@@ -138,9 +138,7 @@ export class Intake {
     const key = `${vrf} ${mac}`;
     const hasIt = (network: Network) =>
       network.vrf === vrf && network.byMac(mac).some(({ attributes }) => placedOn(attributes).includes(host));
-    const isPlaced = this.#placed.get(key) ?? [...networks].some(hasIt);
-    this.#placed.set(key, isPlaced);
-    return isPlaced;
+    return this.#placed.getOrInsertComputed(key, () => [...networks].some(hasIt));
   }
 
   /**

@@ -60,8 +60,7 @@ export class ReportedAddresses<T extends Report = Report> {
     for (const observation of this.#list()) {
       const { provider, account, region, resource } = observation;
       const key = [provider, account, region, resource.network_account, resource.network, resource.subnet].join('\0');
-      const peer = peers.get(key) ?? observation;
-      peers.set(key, peer);
+      const peer = peers.getOrInsert(key, observation);
 
       const address = parseAddress(resource.ip);
       if (address) all.push({ family: address.family, value: address.value, observation, peer });

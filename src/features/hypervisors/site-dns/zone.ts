@@ -106,12 +106,12 @@ export class SyncedZone {
   }
 
   add(name: string, type: 'A' | 'AAAA' | 'PTR', data: string): void {
-    this.#wanted.set(name, (this.#wanted.get(name) ?? new Map<string, typeof type>()).set(data, type));
+    this.#wanted.getOrInsertComputed(name, () => new Map()).set(data, type);
     this.#queue(name);
   }
 
   addAlias(name: string, type: 'A' | 'AAAA', ip: string): void {
-    this.#aliases.set(name, (this.#aliases.get(name) ?? new Set<string>()).add(ip));
+    this.#aliases.getOrInsertComputed(name, () => new Set()).add(ip);
     this.add(name, type, ip);
   }
 

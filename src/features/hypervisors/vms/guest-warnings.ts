@@ -115,9 +115,11 @@ export class GuestWarnings {
   }
 
   #changedBy(scope: Scope): Changed {
-    const changed = this.#changed.get(scope) ?? { networks: new Set(), vms: new Set(), warnings: new Set() };
-    this.#changed.set(scope, changed);
-    return changed;
+    return this.#changed.getOrInsertComputed(scope, () => ({
+      networks: new Set(),
+      vms: new Set(),
+      warnings: new Set(),
+    }));
   }
 
   #stored(scope: Scope): GuestState {

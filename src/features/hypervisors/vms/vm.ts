@@ -124,7 +124,7 @@ export class VmFinder {
       const key = `${network.vrf} ${nicNameOf(located)} ${interfaceOf(located)}`;
       const isDeclared = declaredPosition(allocation.attributes) !== undefined;
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
-      nics.set(key, [...(nics.get(key) ?? []), address]);
+      nics.getOrInsert(key, []).push(address);
     }
     const facts = vmHostFieldsOf(sorted);
     const linked = sorted.find(isLinked)?.allocation;
@@ -168,7 +168,7 @@ export class VmFinder {
     const macs = new Map<string, Set<string>>();
     for (const located of all) {
       const group = groupOf(located);
-      for (const mac of macsOf([located])) macs.set(group, (macs.get(group) ?? new Set<string>()).add(mac));
+      for (const mac of macsOf([located])) macs.getOrInsertComputed(group, () => new Set()).add(mac);
     }
     return (located) => {
       const group = groupOf(located);

@@ -104,7 +104,7 @@ export class Workloads {
     const all = new Map<string, LocatedAllocation[]>();
     for (const network of this.#resolve(scope, membership)) {
       for (const { workload, allocation } of referencesIn(network, membership.cluster)) {
-        all.set(workload, [...(all.get(workload) ?? []), { network, allocation }]);
+        all.getOrInsert(workload, []).push({ network, allocation });
       }
     }
     return all;

@@ -79,8 +79,7 @@ function occupancyTest({ pool, findOccupied }: PlanSurroundings, { vrf, blocks, 
     if (!chosen || outer?.chosen) return false; // if the plan chose the parent too, the test of the parent covers this block
     const text = outer?.added.cidr ?? (within ? pool.tree.find(within.id)?.cidrText : inside) ?? '';
     const space = parseCidr(text) ?? DEFAULT_SPACE;
-    const found = inUse.get(text) ?? FreeBlocks.of(space, findOccupied(vrf, space));
-    inUse.set(text, found);
+    const found = inUse.getOrInsertComputed(text, () => FreeBlocks.of(space, findOccupied(vrf, space)));
     return found.hasAnyOf(cidr);
   };
 }

@@ -53,8 +53,8 @@ export class ExistingBlocks {
       const block = pool.find(id) ?? pool.tree.find(id);
       if (!block) continue;
       if (added) this.#uses.set(block, added);
-      this.#byRef.set(ref, (this.#byRef.get(ref) ?? new Set<Block>()).add(block));
-      this.#byStem.set(stemOf(ref), (this.#byStem.get(stemOf(ref)) ?? new Set<Block>()).add(block));
+      this.#byRef.getOrInsertComputed(ref, () => new Set()).add(block);
+      this.#byStem.getOrInsertComputed(stemOf(ref), () => new Set()).add(block);
     }
   }
 

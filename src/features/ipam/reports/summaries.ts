@@ -155,8 +155,7 @@ class Groups {
   readonly #byName = new Map<string | undefined, NetworkGroup>();
 
   add(name: string | undefined, allocated: bigint): void {
-    let group = this.#byName.get(name);
-    if (!group) this.#byName.set(name, (group = { name, networks: 0, allocated: 0n }));
+    const group = this.#byName.getOrInsertComputed(name, () => ({ name, networks: 0, allocated: 0n }));
     group.networks++;
     group.allocated += allocated;
   }
@@ -190,8 +189,7 @@ class Count {
     const counts = countsOf(network, occupiedIn(network, this.#strangers));
     const { total, allocated, available, cooling, reserved } = counts;
 
-    let all = this.#families.get(family);
-    if (!all) this.#families.set(family, (all = { family, networks: 0, ...NOTHING }));
+    const all = this.#families.getOrInsertComputed(family, () => ({ family, networks: 0, ...NOTHING }));
     all.networks++;
     all.total += total;
     all.allocated += allocated;
@@ -228,8 +226,12 @@ class Count {
   }
 
   #addTo(container: Container, total: bigint, allocated: bigint): void {
-    let use = this.#containers.get(container);
-    if (!use) this.#containers.set(container, (use = { container, networks: 0, used: 0n, allocated: 0n }));
+    const use = this.#containers.getOrInsertComputed(container, () => ({
+      container,
+      networks: 0,
+      used: 0n,
+      allocated: 0n,
+    }));
     use.networks++;
     use.used += total;
     use.allocated += allocated;

@@ -17,7 +17,7 @@ export async function trendBreaksSince(
   within: Within | undefined,
 ): Promise<Map<string, TrendBreak[]>> {
   const breaks = new Map<string, TrendBreak[]>();
-  const add = (network: string, found: TrendBreak) => breaks.set(network, [...(breaks.get(network) ?? []), found]);
+  const add = (network: string, found: TrendBreak) => breaks.getOrInsert(network, []).push(found);
   const types = ['networks_reshaped', 'network_removed'];
   for await (const { event } of history.search({ types, since, ...(within && { within }) })) {
     const { network = '', at = since } = event;

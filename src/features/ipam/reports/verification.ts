@@ -85,8 +85,7 @@ export class Verification {
     const bySeverity = { high: 0, medium: 0, low: 0 };
     const add: Add = (kind, object, problem, remedy) => {
       bySeverity[CONFLICT_SEVERITIES[kind]]++;
-      const known = found.get(kind) ?? [];
-      found.set(kind, known);
+      const known = found.getOrInsert(kind, []);
       if (known.length < MAX_CONFLICTS) {
         known.push({
           kind,

@@ -122,7 +122,7 @@ export class VmCounts {
       for (const located of own) {
         const { host, lifetime } = located.allocation.attributes;
         if (host === undefined) continue;
-        networksByHost.set(host, (networksByHost.get(host) ?? new Set()).add(located.network.id));
+        networksByHost.getOrInsertComputed(host, () => new Set()).add(located.network.id);
         if (!count.withScripts.has(host) && isStartedByScript(located)) count.withScripts.add(host);
         if (lifetime !== undefined) count.withLifetimes.add(host);
       }

@@ -39,8 +39,7 @@ export class Rehearsal {
     decide: (strategy: SearchStrategy) => PoolEvent[],
   ): PoolEvent[] {
     const key = [network.id, spec.pool, spec.count, spec.prefixLength].join(' ');
-    const search = this.#searches.get(key) ?? { last: undefined, wraps: 0 };
-    this.#searches.set(key, search);
+    const search = this.#searches.getOrInsertComputed(key, () => ({ last: undefined, wraps: 0 }));
     const continued: SearchStrategy = {
       start: (space, cursor) =>
         search.last === undefined ? strategy.start(space, cursor) : roundRobin.start(space, search.last),

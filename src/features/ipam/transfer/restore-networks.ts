@@ -184,9 +184,7 @@ export class RestoreNetworks {
   #idOf(idInExport: string, twin?: Network): string {
     const { scope, random } = this.#options;
     if (scope.tenant === undefined) return idInExport;
-    const id = this.#renamed.get(idInExport) ?? twin?.id ?? newId('net', random);
-    this.#renamed.set(idInExport, id);
-    return id;
+    return this.#renamed.getOrInsertComputed(idInExport, () => twin?.id ?? newId('net', random));
   }
 
   #addDeleted(spec: NetworkToRestore & { readonly kept_until: number }): RestoredNetwork {

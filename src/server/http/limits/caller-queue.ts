@@ -9,7 +9,7 @@ export class CallerQueue<Item extends { readonly caller: string }> {
 
   /** Appends an item to its caller's items. */
   add(item: Item): void {
-    this.#byCaller.set(item.caller, (this.#byCaller.get(item.caller) ?? new Set<Item>()).add(item));
+    this.#byCaller.getOrInsertComputed(item.caller, () => new Set()).add(item);
   }
 
   /** Removes an item, and moves its caller to the end of the rotation. @returns whether the item was in the queue */

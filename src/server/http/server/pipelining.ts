@@ -22,8 +22,7 @@ export function oneAtATime(handler: Handler): (request: IncomingMessage, respons
       return;
     }
     const { socket } = request;
-    const queue = waiting.get(socket) ?? { count: 0 };
-    waiting.set(socket, queue);
+    const queue = waiting.getOrInsertComputed(socket, () => ({ count: 0 }));
     if (++queue.count > MAX_PIPELINED) socket.destroy();
     response.once('socket', () => {
       queue.count--;

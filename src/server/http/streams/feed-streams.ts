@@ -44,8 +44,8 @@ export class FeedStreams {
   }
 
   #lineOf(message: FeedMessage): Buffer {
-    let line = this.#lines.get(message);
-    if (!line) this.#lines.set(message, (line = Buffer.from(`${JSON.stringify(this.#views.message(message))}\n`)));
-    return line;
+    return this.#lines.getOrInsertComputed(message, () =>
+      Buffer.from(`${JSON.stringify(this.#views.message(message))}\n`),
+    );
   }
 }

@@ -298,6 +298,6 @@ async function addedView({ root, select }: Call, added: readonly IpAddress[], is
 /** Returns the URLs as the client sees them. Clients follow our links with their token, so behind a proxy the links must keep HTTPS. */
 function urlsOf(ctx: RouterContext, server: Server): Pick<Call, 'url' | 'root'> {
   const named = `${ctx.get('X-Forwarded-Proto') === 'https' ? 'https' : ctx.protocol}://${ctx.host}`;
-  const base = (URL.canParse(named) ? new URL(named).origin : 'http://localhost') + server.prefixOf(ctx);
+  const base = (URL.parse(named)?.origin ?? 'http://localhost') + server.prefixOf(ctx);
   return { url: new URL(base + ctx.path + ctx.search), root: base + PREFIX };
 }

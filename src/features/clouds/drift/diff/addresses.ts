@@ -266,11 +266,8 @@ export class AddressDiff {
   }
 
   #useOf({ id }: DesiredBlock, ip: string): Use {
-    let uses = this.#uses.get(id);
-    if (!uses) this.#uses.set(id, (uses = new Map<string, Use>()));
-    let use = uses.get(ip);
-    if (!use) uses.set(ip, (use = { difference: undefined, isOwnerSeen: false, unseenSince: 0 }));
-    return use;
+    const uses = this.#uses.getOrInsertComputed(id, () => new Map());
+    return uses.getOrInsertComputed(ip, () => ({ difference: undefined, isOwnerSeen: false, unseenSince: 0 }));
   }
 }
 

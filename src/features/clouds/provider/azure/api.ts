@@ -50,7 +50,7 @@ export class AzureApi {
     const { origin, token, ca } = await this.#credentials.access(request.signal);
     const query = target.includes('?') ? '' : `?api-version=${VERSION}`;
     const url = target.startsWith('/') ? origin + target + query : target;
-    if (!URL.canParse(url) || new URL(url).origin !== new URL(origin).origin) {
+    if (URL.parse(url)?.origin !== new URL(origin).origin) {
       throw new ProviderError('denied', `A link in a response points outside ${origin} and was not followed`);
     }
     return requestJson(url, {

@@ -18,7 +18,7 @@ export class Outages {
 
   /** Records that a listing was throttled or got no response. */
   failed(location: Location, error: ProviderError): void {
-    for (const key of keysOf(location)) this.#failures.set(key, [...(this.#failures.get(key) ?? []), error]);
+    for (const key of keysOf(location)) this.#failures.getOrInsert(key, []).push(error);
   }
 
   responded(location: Location): void {

@@ -130,8 +130,6 @@ export class Executor {
   }
 
   #runOf({ made: { proposal: id } }: ProviderProposal): Run {
-    let run = this.#runs.get(id);
-    if (!run) this.#runs.set(id, (run = new Run(this.#options, this.#fence, id)));
-    return run;
+    return this.#runs.getOrInsertComputed(id, () => new Run(this.#options, this.#fence, id));
   }
 }

@@ -16,7 +16,7 @@ export interface GateIdentity {
 
 /** Returns the `HOST:PORT` of a peer URL, in one spelling. etcd also lists a mistyped address such as 10.1.0.256, which is no URL. */
 export function hostOf(url: string): string {
-  return URL.canParse(url) ? new URL(url).host : url;
+  return URL.parse(url)?.host ?? url;
 }
 
 /** Each receiver gets another proof, so that it cannot pose as the sender elsewhere. */

@@ -37,9 +37,8 @@ export class Watcher {
   #connectionError: string | undefined;
   #problems: readonly string[] = [];
   #passes = 0;
-  #endFirstAttempt: () => void = () => undefined;
   /** Resolves when the first pass has ended, or the first connection has failed. */
-  readonly #firstAttempt = new Promise<void>((resolve) => (this.#endFirstAttempt = resolve));
+  readonly #firstAttempt = Promise.withResolvers<void>();
 
   constructor(options: WatcherOptions) {
     this.#options = options;
@@ -56,7 +55,7 @@ export class Watcher {
    */
   started(isDaemonActive: () => Promise<boolean>): Promise<void> {
     const wait = async () => {
-      if (await isDaemonActive()) await this.#firstAttempt;
+      if (await isDaemonActive()) await this.#firstAttempt.promise;
     };
     return within(START_MS, wait, () => undefined);
   }
@@ -97,7 +96,7 @@ export class Watcher {
       this.#isWatching = false;
       this.#connectionError = error;
       stops.setWatching(false);
-      this.#endFirstAttempt();
+      this.#firstAttempt.resolve();
 
       await sleep(backoffMs(++attempt, PAUSE_MS, MAX_RETRY_MS), signal);
     } while (!signal.aborted);
@@ -111,7 +110,7 @@ export class Watcher {
         continue;
       }
       failures = (await this.#pass(signal)) ? 0 : failures + 1;
-      this.#endFirstAttempt();
+      this.#firstAttempt.resolve();
       await sleep(backoffMs(failures + 1, PAUSE_MS, MAX_RETRY_MS), signal);
     }
   }

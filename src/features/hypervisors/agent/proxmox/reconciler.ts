@@ -268,7 +268,7 @@ export class ProxmoxReconciler {
     const byUuid = new Map<string | undefined, VmConfig[]>();
     for (const config of cluster.vms.filter((each) => !isTemplate(each))) {
       for (const uuid of new Set([config.id, ...config.otherSections.map(uuidOf)])) {
-        if (uuid !== undefined) byUuid.set(uuid, [...(byUuid.get(uuid) ?? []), config]);
+        if (uuid !== undefined) byUuid.getOrInsert(uuid, []).push(config);
       }
     }
 
