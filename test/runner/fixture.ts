@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -8,7 +8,6 @@ import type { TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 const RUNNER = fileURLToPath(new URL('../run.mjs', import.meta.url));
-const TSX_CACHE = `tsx-${process.geteuid?.() ?? ''}`;
 
 /** For the imports of a test file. */
 export const SUPPORT = fileURLToPath(new URL('../support', import.meta.url));
@@ -33,7 +32,6 @@ export class Fixture {
     // PostgreSQL runs as another user.
     chmodSync(this.folder, 0o711);
     for (const name of ['tests', 'tmp', 'ram']) mkdirSync(join(this.folder, name));
-    symlinkSync(join(tmpdir(), TSX_CACHE), join(this.folder, 'tmp', TSX_CACHE));
     writeFileSync(join(this.folder, 'package.json'), '{"type":"module"}');
     for (const [name, code] of Object.entries(files)) this.write(name, code);
   }
@@ -49,6 +47,7 @@ export class Fixture {
     const own = {
       PATH: process.env.PATH,
       TMPDIR: join(this.folder, 'tmp'),
+      IPPOOL_TEST_TSX_TMPDIR: process.env.IPPOOL_TEST_TSX_TMPDIR ?? tmpdir(),
       IPPOOL_TEST_RAMDIR: join(this.folder, 'ram'),
       IPPOOL_TEST_RESULTS: join(this.folder, 'results'),
     };
@@ -69,6 +68,6 @@ export class Fixture {
 
   /** What a run has left in its temporary folders. */
   leftovers(): string[] {
-    return ['tmp', 'ram'].flatMap((name) => readdirSync(join(this.folder, name))).filter((name) => name !== TSX_CACHE);
+    return ['tmp', 'ram'].flatMap((name) => readdirSync(join(this.folder, name)));
   }
 }

@@ -6,6 +6,7 @@ import { needsOnlyNode } from './tiers.ts';
 
 const REPORTER = new URL('reporter.ts', import.meta.url).href;
 const BATCH = fileURLToPath(new URL('batch.ts', import.meta.url));
+const TSX = new URL('../support/tsx.ts', import.meta.url).href;
 const NATIVE = new URL('native.ts', import.meta.url).href;
 
 /** V8's defaults suit a small heap and idle cores. A shared process has neither, and its helper threads took a quarter of its CPU time. */
@@ -34,6 +35,6 @@ export function launchOf(batch: Batch, folder: string, shared: string): Launch {
   writeFileSync(path, JSON.stringify(batch));
 
   const program = [`--test-reporter=${REPORTER}`, BATCH, path];
-  if (needsOnlyNode(batch[0]!.file)) return { args: [...SHARED_PROCESS_FLAGS, '--import', 'tsx', ...program], env: {} };
+  if (needsOnlyNode(batch[0]!.file)) return { args: [...SHARED_PROCESS_FLAGS, '--import', TSX, ...program], env: {} };
   return { args: ['--import', NATIVE, ...program], env: { NODE_COMPILE_CACHE: join(shared, 'compiled') } };
 }

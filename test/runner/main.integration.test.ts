@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { globSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -106,6 +106,15 @@ describe('the test runner', () => {
     });
   }
 
+  it('test processes have their own temporary folders, but share the files that tsx has compiled', async (t) => {
+    const test = `import { tmpdir } from 'node:os';
+      it('has its own folder', () => { if (!tmpdir().startsWith(path('tmp/ipt-'))) throw new Error(tmpdir()); });`;
+    const fixture = new Fixture(t, { 'a.test.ts': test });
+    const { status, stdout } = await fixture.run([], { IPPOOL_TEST_TSX_TMPDIR: fixture.folder });
+    assert.equal(status, 0, stdout);
+    assert.notDeepEqual(globSync('tsx-*/*', { cwd: fixture.folder }), []);
+  });
+
   // The cases above keep a failed run from passing. The others are about the runner's output and options.
   if (!IS_FULL_SIZE) return;
 
@@ -127,7 +136,7 @@ describe('the test runner', () => {
 
   it('a test file that runs in its own process needs no tsx loader, and sees its source paths in import.meta.url and stack traces', async (t) => {
     const test = `import { url } from './helper.ts';
-      it('fails', () => { console.log(process.execArgv.includes('tsx'), url, 'import.meta.url'); throw new Error(); });`;
+      it('fails', () => { console.log(process.execArgv.some((word) => word.endsWith('/tsx.ts')), url, 'import.meta.url'); throw new Error(); });`;
     const fixture = new Fixture(t, {
       'a.integration.test.ts': test,
       'helper.ts': 'export const url = import.meta.url;',

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { type Evidence, evidenceIn } from '../support/evidence.ts';
 import type { Note } from '../support/notes.ts';
 import { ramdir } from '../support/ramdir.ts';
-import { shareTsxCache } from '../support/tsx-cache.ts';
 
 /** The temporary folders of one test process. The runner removes them, because a killed test cannot. */
 export class Scratch {
@@ -22,12 +21,12 @@ export class Scratch {
   constructor(shared: string) {
     this.#shared = shared;
     mkdirSync(this.#evidence);
-    shareTsxCache(this.folder);
   }
 
   get env(): Record<string, string> {
     return {
       TMPDIR: this.folder,
+      IPPOOL_TEST_TSX_TMPDIR: process.env.IPPOOL_TEST_TSX_TMPDIR ?? tmpdir(),
       // A command that inherits the environment must not find the developer's own login.
       XDG_CONFIG_HOME: join(this.folder, 'config'),
       // Nor may a server note its data folder in the developer's home, where parallel tests with the same port would find it.

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process';
 import { chmodSync } from 'node:fs';
 import { discard, evidenceFolder } from '../../support/evidence.ts';
-import { shareTsxCache } from '../../support/tsx-cache.ts';
 
 const ENCLOSED = 'IPPOOL_ENCLOSED';
 
@@ -22,7 +21,6 @@ export const isEnclosed = process.env[ENCLOSED] !== undefined;
 export async function enclose(env: Readonly<Record<string, string>>): Promise<number> {
   const folder = evidenceFolder('ippool-cluster-');
   chmodSync(folder, 0o711); // PostgreSQL, which runs as another user, has its data in it
-  shareTsxCache(folder);
   const namespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'];
   const asRoot = process.getuid?.() === 0 ? [] : ['--user', '--map-root-user'];
   const words = ['--pdeathsig', 'KILL', 'unshare', ...asRoot, ...namespaces, process.execPath, ...process.execArgv];

@@ -39,7 +39,7 @@ export async function besiege({ idle, slow, seconds }: Siege, data: string): Pro
     await measure(server.url, 1);
     const before = await measure(server.url, seconds);
     const holder = fork(fileURLToPath(new URL('idle.ts', import.meta.url)), [new URL(server.url).port, String(idle)], {
-      execArgv: ['--import', 'tsx'],
+      execArgv: ['--import', new URL('../../support/tsx.ts', import.meta.url).href],
     });
     processes.push(holder);
     let held = 0;
