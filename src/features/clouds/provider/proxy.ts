@@ -54,6 +54,7 @@ class TunnelAgent extends HttpsProxyAgent<string> {
     let status = 0;
     request.once('proxyConnect', ({ statusCode }: { statusCode: number }) => (status = statusCode));
     const socket = await super.connect(request, { ...target, ...trust, port }).catch((error: unknown) => {
+      if (status !== 0 && status !== 200) throw this.#refusal(status, host);
       const { code = 'no response' } = error as NodeJS.ErrnoException;
       throw new ProviderError(
         'transient',
@@ -62,10 +63,14 @@ class TunnelAgent extends HttpsProxyAgent<string> {
     });
     if (status === 200) return socket;
 
-    // The proxy has refused the tunnel. The library would present that as the target's response, where 404 means that a resource is gone.
+    // The library would present an error status as the target's response, where 404 means that a resource is gone.
     socket.destroy();
+    throw this.#refusal(status, host);
+  }
+
+  #refusal(status: number, host: string): ProviderError {
     const failure = failureOfStatus(status);
-    throw new ProviderError(
+    return new ProviderError(
       failure === 'gone' ? 'denied' : failure,
       `The proxy ${this.proxy.host} responded with ${status} for ${host}: check HTTPS_PROXY, or add the host to NO_PROXY`,
     );

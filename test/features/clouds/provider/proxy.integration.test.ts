@@ -90,11 +90,13 @@ describe('HTTPS_PROXY', () => {
       const proxy = await startProxy(t);
       const validate = await start(t);
       for (const [status, failure] of [
+        [302, 'denied'],
         [404, 'denied'],
         [503, 'transient'],
       ] as const) {
         proxy.refusal = status;
-        await assert.rejects(validate({ HTTPS_PROXY: proxy.url }), { failure, message: /^The proxy (?!.*hunter2)/ });
+        const message = new RegExp(`^The proxy (?!.*hunter2).* responded with ${status} `);
+        await assert.rejects(validate({ HTTPS_PROXY: proxy.url }), { failure, message });
       }
       const invalid = { failure: 'denied', message: /^HTTPS_PROXY must be (?!.*hunter2)/ };
       await assert.rejects(validate({ HTTPS_PROXY: proxy.url.replace('http', 'socks5') }), invalid);
