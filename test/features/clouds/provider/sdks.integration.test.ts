@@ -51,7 +51,7 @@ describe('the SDKs of clouds', () => {
   it('ippool as built for the container image includes no cloud SDKs, and says how to install them', async (t) => {
     const [amazon = '', google = ''] = await testProviders(t, join(image, 'usr/bin/ippool'));
     assert.match(amazon, /is not installed: run npm install @aws-sdk\/client-ec2 /);
-    assert.match(google, /is not installed: run npm install google-auth-library@10 /);
+    assert.match(google, /is not installed: run npm install google-auth-library@11 /);
   });
 
   it('ippool as built for the container image finds cloud SDKs in /usr/node_modules', async (t) => {

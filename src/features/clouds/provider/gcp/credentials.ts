@@ -10,8 +10,8 @@ export const SCOPES = {
   read: ['https://www.googleapis.com/auth/compute.readonly', 'https://www.googleapis.com/auth/pubsub'],
   write: ['https://www.googleapis.com/auth/compute'],
 } as const;
-/** Asks for version 10 of the library, because version 11 requires Node 22. */
-const load = () => loadOptional('google-auth-library', 'google-auth-library@10') as typeof Library;
+
+const load = () => loadOptional('google-auth-library', 'google-auth-library@11') as typeof Library;
 
 /** What the library throws when a request for a token fails. */
 interface TokenError {
@@ -40,6 +40,9 @@ export class GcpCredentials {
 
   /** Returns the email address of the service account, if the credentials include it. */
   async describe(): Promise<string> {
+    const client = await this.#client();
+    if (client instanceof load().JWT && client.email) return client.email;
+
     const { client_email } = await (await this.#auth()).getCredentials().catch(refuse);
     return client_email ?? 'Application Default Credentials';
   }
@@ -69,9 +72,7 @@ export class GcpCredentials {
       const authClient = new JWT({ email, key, keyId, scopes: options.scopes });
       // The client signs its own tokens, so it need not request one. https://google.aip.dev/auth/4111
       authClient.useJWTAccessWithScope = true;
-      const credentials = { client_email: email };
-      // oxlint-disable-next-line typescript/no-deprecated -- the risk is an unchecked key file, and this is only an email address
-      this.#current = { secret, auth: new GoogleAuth({ ...options, authClient, credentials }) };
+      this.#current = { secret, auth: new GoogleAuth({ ...options, authClient }) };
     }
     return this.#current.auth;
   }

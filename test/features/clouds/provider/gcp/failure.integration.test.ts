@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { GcpCredentials, SCOPES } from '../../../../../src/features/clouds/provider/gcp/credentials.ts';
+import { parseGcpSettings } from '../../../../../src/features/clouds/provider/gcp/settings.ts';
 import { GCP } from '../../../../../src/features/clouds/provider/gcp/type.ts';
 import { testContext } from '../context.ts';
 import { setEnvironment } from '../environment.ts';
@@ -64,6 +69,21 @@ describe('credentials of Google Cloud', () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
     secrets.key = JSON.stringify({ ...KEY_FILE, private_key: privateKey.export({ type: 'pkcs8', format: 'pem' }) });
     await assert.rejects(provider.validate(never()), { failure: 'denied', message: /401/ });
+  });
+
+  it("Google's library writes no warning into the log, whether the key is in a secret or in a file", async (t) => {
+    const warn = t.mock.method(console, 'warn', () => undefined);
+    const key = JSON.stringify({ ...KEY_FILE, client_email: 'key@example.com' });
+    const { provider } = await providerOfFake(t, WITH_KEY, { secrets: { key } });
+    assert.equal(await provider.validate(never()), 'key@example.com');
+
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'ippool-gcp-'));
+    const file = join(folder.path, 'key.json');
+    writeFileSync(file, key);
+    process.env.GOOGLE_APPLICATION_CREDENTIALS = file;
+    const settings = parseGcpSettings({ projects: 'shop' });
+    assert.equal(await new GcpCredentials(settings, testContext(), SCOPES.read).describe(), 'key@example.com');
+    assert.equal(warn.mock.callCount(), 0);
   });
 
   const secrets = {
