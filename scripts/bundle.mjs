@@ -223,8 +223,9 @@ export async function bundle() {
     lineLimit: 200,
     sourcemap: 'linked',
     sourcesContent: false,
-    // The package `debug` tries to load this one, which only the development tools install.
-    external: ['supports-color'],
+    // The package `debug` tries to load the first one, which only the development tools install.
+    // gRPC loads the other one, with a second protobufjs, only to serve channelz or to read load reports. ippool does neither.
+    external: ['supports-color', '@grpc/proto-loader'],
     // Its entry point for Node.js passes `require` on as a value, which esbuild cannot follow.
     alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
     loader: { '.service': 'text', '.timer': 'text', '.sh': 'text' },

@@ -15,7 +15,7 @@ describe('an installation', () => {
     // The script of protobufjs only prints a warning about version ranges.
     assert.deepEqual(
       production.filter(([, { hasInstallScript }]) => hasInstallScript).map(([path]) => path),
-      ['node_modules/protobufjs'],
+      ['node_modules/@grpc/proto-loader/node_modules/protobufjs'],
     );
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     for (const name of ['preinstall', 'install', 'postinstall']) assert.equal(scripts[name], undefined);

@@ -1,9 +1,8 @@
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { type ChannelCredentials, Client, type ClientDuplexStream, credentials, Metadata } from '@grpc/grpc-js';
-import type { MethodDefinition, ServiceDefinition } from '@grpc/proto-loader';
 import { etcdFailureOf } from './failure.ts';
-import { definition } from './proto.ts';
+import { methodOf } from './proto.ts';
 
 /** The certificates and the key for mutual TLS with etcd, in PEM format. */
 export interface EtcdTls {
@@ -12,8 +11,6 @@ export interface EtcdTls {
   readonly cert?: Buffer;
   readonly key?: Buffer;
 }
-
-const PACKAGE = definition();
 
 /** The keepalive interval. etcd closes connections that repeatedly ping more often than every 5 s. */
 const KEEPALIVE_MS = 6000;
@@ -100,13 +97,6 @@ function requiringLeader(): Metadata {
   const metadata = new Metadata();
   metadata.set('hasleader', 'true');
   return metadata;
-}
-
-function methodOf(service: string, method: string): MethodDefinition<object, object> {
-  const methods = PACKAGE[`etcdserverpb.${service}`] as ServiceDefinition | undefined;
-  const found = methods?.[method];
-  if (!found) throw new Error(`etcd has no method ${service}.${method}`);
-  return found;
 }
 
 /** @param name the host name or IP address that etcd's certificate must have, whichever server name is sent */

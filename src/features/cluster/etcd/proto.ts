@@ -1,14 +1,16 @@
-import { fromJSON, type PackageDefinition } from '@grpc/proto-loader';
 import protobuf from 'protobufjs';
 
 /**
  * The part of etcd's gRPC interface that ippool uses, taken from etcd's rpc.proto. Most unused fields are left out, so that they are not
  * decoded for every event. Keys are declared as strings instead of bytes, and `oneof` members as plain fields, which is the same on the
- * wire. The schema is in a module instead of a .proto file, so that the compiled service needs no extra files.
+ * wire: unlike proto3, edition 2023 sends a field that is set to zero. The schema is in a module instead of a .proto file, so that the
+ * compiled service needs no extra files.
  */
 const PROTO = `
-syntax = "proto3";
+edition = "2023";
 package etcdserverpb;
+// A key that another program has written may not be UTF-8.
+option features.utf8_validation = NONE;
 
 service KV {
   rpc Range(RangeRequest) returns (RangeResponse);
@@ -81,8 +83,26 @@ message StatusResponse {
 }
 `;
 
-/** Every method under `etcdserverpb.<service>`. 64-bit numbers are read as text. */
-export function definition(): PackageDefinition {
-  const { root } = protobuf.parse(PROTO, { keepCase: true });
-  return fromJSON(root.toJSON(), { keepCase: true, longs: String, enums: String, defaults: true, arrays: true });
+const ROOT = protobuf.parse(PROTO, { keepCase: true }).root.resolveAll();
+const AS_OBJECT = { longs: String, enums: String, defaults: true, arrays: true };
+
+/** What gRPC needs to call a method. */
+interface EtcdMethod {
+  readonly path: string;
+  readonly requestSerialize: (request: object) => Buffer;
+  readonly responseDeserialize: (bytes: Buffer) => object;
+}
+
+/** Looks up a method of one of etcd's services. In its responses, 64-bit numbers are text. */
+export function methodOf(service: string, method: string): EtcdMethod {
+  const found = ROOT.lookupService(`etcdserverpb.${service}`).methods[method];
+  const { resolvedRequestType: request, resolvedResponseType: response } = found ?? {};
+  if (!request || !response) throw new Error(`etcd has no method ${service}.${method}`);
+
+  return {
+    path: `/etcdserverpb.${service}/${method}`,
+    // On Node.js, the result is a Buffer.
+    requestSerialize: (value) => request.encode(request.fromObject(value)).finish() as Buffer,
+    responseDeserialize: (bytes) => response.toObject(response.decode(bytes), AS_OBJECT),
+  };
 }
