@@ -23,7 +23,7 @@ export interface BackupSchedule {
 export async function repeat(task: () => Promise<void>, { every, last, now, failed }: BackupSchedule): Promise<never> {
   let due = last === undefined || last > now() ? now() : last + every;
   for (let failures = 0; ;) {
-    while (now() < due) await sleep(Math.min(POLL_INTERVAL_MS, due - now()));
+    for (let left = due - now(); left > 0; left = due - now()) await sleep(Math.min(POLL_INTERVAL_MS, left));
     const began = now();
     try {
       await task();
