@@ -14,14 +14,10 @@ const LIST = /(?:^\]|^\uFEFF?\{.*),"(\w+)":\[$/;
 /** Whether an export can be streamed. It must have the layout that ippool writes, and cannot be a pipe, because it is read repeatedly. */
 export async function isStreamable(file: string): Promise<boolean> {
   const facts = isStandardInput(file) ? undefined : await stat(file).catch(() => undefined);
-  const handle = facts?.isFile() ? await open(file).catch(() => undefined) : undefined;
+  await using handle = facts?.isFile() ? await open(file).catch(() => undefined) : undefined;
   if (!handle) return false;
-  try {
-    const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(256) });
-    return HEAD.test(buffer.toString('utf8', 0, bytesRead));
-  } finally {
-    await handle.close();
-  }
+  const { buffer, bytesRead } = await handle.read({ buffer: Buffer.alloc(256) });
+  return HEAD.test(buffer.toString('utf8', 0, bytesRead));
 }
 
 /** The records of an export, a line at a time, so that a file of any size needs little RAM. @throws PoolError `usage` */

@@ -31,15 +31,11 @@ const START_MINUTES = 5;
  * @throws PoolError `usage` if the folder has no etcd data; `data_locked` while the member runs; `member_ended`
  */
 export async function runLoneMember<T>(dir: string, binary: string, work: (url: string) => Promise<T>): Promise<T> {
-  const lock = await open(requireDatabase(dir));
-  try {
-    if (!(await flock(lock.fd, 0))) {
-      throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
-    }
-    return await runMemberPreview(dir, binary, work);
-  } finally {
-    await lock.close();
+  await using lock = await open(requireDatabase(dir));
+  if (!(await flock(lock.fd, 0))) {
+    throw new PoolError('data_locked', `The etcd member in ${dir} is running; stop its node first`);
   }
+  return await runMemberPreview(dir, binary, work);
 }
 
 /** As {@link runLoneMember}, but the node may be running. If its member writes meanwhile, the copy may be outdated or unreadable. */

@@ -60,7 +60,7 @@ export async function* checkedBackup(pieces: AsyncIterable<string>, name: string
 
 /** Yields the content of a file, and decompresses it if it is gzipped. */
 async function* textOf(file: string): AsyncGenerator<Buffer> {
-  const handle = await open(file);
+  await using handle = await open(file);
   const { buffer: first } = await handle.read(Buffer.alloc(1), 0, 1, 0);
   const input = handle.createReadStream({ start: 0 });
   const text = first[0] === GZIP ? pipeline(input, createGunzip({ chunkSize: CHUNK }), () => undefined) : input;

@@ -45,31 +45,27 @@ export async function createDataFolder(
   { past, keepIn, remedy = 'Select a new folder' }: CreateOptions = {},
 ): Promise<void> {
   await makeFolder(dir);
-  const lock = await lockDataFolder(dir);
-  try {
-    if (keepIn !== undefined) await moveAll(dir, await listFolder(dir), keepIn);
-    const contents = await listFolder(dir);
-    const { journals, snapshots, segments, isRepairing } = contents;
-    if (await isLeftover(contents)) {
-      for (const { path } of [...segments, ...journals]) await unlink(path);
-    } else if (journals.length + snapshots.length + segments.length > 0 || isRepairing) {
-      throw new PoolError('data_mismatch', `${dir} already contains data: nothing was changed. ${remedy}`, {
-        dir,
-      });
-    }
-    await deleteUnfinished(dir, contents);
-    await rm(join(dir, DRAFT), { recursive: true, force: true });
-
-    // The journal comes first, because a server refuses a journal without its snapshot, but would take an empty folder for a new one.
-    const seq = past?.last ?? FIRST.seq;
-    await (await JournalLog.create(dir, seq, FIRST.chain, created)).close();
-    const head = { seq, chain: past && past.count > 0 ? await writePast(dir, past, created) : FIRST.chain };
-    await writeSnapshot(dir, head, snapshot, created);
-    await syncDataFolder(dir);
-    await signLock(lock, process.pid);
-  } finally {
-    await lock.close();
+  await using lock = await lockDataFolder(dir);
+  if (keepIn !== undefined) await moveAll(dir, await listFolder(dir), keepIn);
+  const contents = await listFolder(dir);
+  const { journals, snapshots, segments, isRepairing } = contents;
+  if (await isLeftover(contents)) {
+    for (const { path } of [...segments, ...journals]) await unlink(path);
+  } else if (journals.length + snapshots.length + segments.length > 0 || isRepairing) {
+    throw new PoolError('data_mismatch', `${dir} already contains data: nothing was changed. ${remedy}`, {
+      dir,
+    });
   }
+  await deleteUnfinished(dir, contents);
+  await rm(join(dir, DRAFT), { recursive: true, force: true });
+
+  // The journal comes first, because a server refuses a journal without its snapshot, but would take an empty folder for a new one.
+  const seq = past?.last ?? FIRST.seq;
+  await (await JournalLog.create(dir, seq, FIRST.chain, created)).close();
+  const head = { seq, chain: past && past.count > 0 ? await writePast(dir, past, created) : FIRST.chain };
+  await writeSnapshot(dir, head, snapshot, created);
+  await syncDataFolder(dir);
+  await signLock(lock, process.pid);
 }
 
 /** Writes the history of the folder, and chains the empty journal to it. Returns the crc of its last record. */
@@ -96,12 +92,8 @@ async function writePast(dir: string, { last, count, read }: Past, created: stri
 
 /** Moves the data files of a folder into a new subfolder. @throws PoolError `data_locked` while a server uses the folder */
 export async function moveAside(dir: string, name: string): Promise<void> {
-  const lock = await lockDataFolder(dir);
-  try {
-    await moveAll(dir, await listFolder(dir), name);
-  } finally {
-    await lock.close();
-  }
+  await using lock = await lockDataFolder(dir);
+  await moveAll(dir, await listFolder(dir), name);
 }
 
 async function moveAll(dir: string, contents: FolderContents, name: string): Promise<void> {

@@ -96,15 +96,11 @@ export async function syncDataFolder(dir: string): Promise<void> {
 
 /** Renames a finished and synced file to its final name, durably. If the error thrown is not a PoolError, the rename did not happen. */
 export async function publish(dir: string, temporary: PathLike, name: string): Promise<void> {
-  const folder = await open(dir, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    await rename(temporary, join(dir, name));
-    await folder.sync().catch((cause: unknown) => {
-      throw ioError(`sync folder ${dir}`, cause);
-    });
-  } finally {
-    await folder.close();
-  }
+  await using folder = await open(dir, constants.O_RDONLY | constants.O_DIRECTORY);
+  await rename(temporary, join(dir, name));
+  await folder.sync().catch((cause: unknown) => {
+    throw ioError(`sync folder ${dir}`, cause);
+  });
 }
 
 /** Deletes the files of an interrupted compaction. */

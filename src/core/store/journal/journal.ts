@@ -175,9 +175,9 @@ export class Journal implements Store {
     await this.backlog.pending;
 
     await this.#compaction?.abort();
-    if (this.#lock && this.#log?.isInPlace()) await noteStop(this.#lock, this.#options.dir, this.#log.seq);
+    await using lock = this.#lock;
+    if (lock && this.#log?.isInPlace()) await noteStop(lock, this.#options.dir, this.#log.seq);
     await this.#log?.close();
-    await this.#lock?.close();
   }
 
   async #load(lock: FileHandle): Promise<void> {

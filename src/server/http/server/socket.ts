@@ -20,21 +20,17 @@ const LOCK_MS = 5_000;
  * @throws PoolError `listen_failed`
  */
 export async function bindSocket(server: Server, path: string): Promise<void> {
-  const folder = await open(dirname(path)).catch((cause: unknown) => {
+  await using folder = await open(dirname(path)).catch((cause: unknown) => {
     throw bindError(path, cause);
   });
-  try {
-    if (!(await lock(folder, path))) throw failed(path, 'another process has locked its folder: try again', undefined);
-    await bind(server, path).catch(async (cause: unknown) => {
-      if (!isInUse(cause)) throw bindError(path, cause);
-      await removeStale(path, cause);
-      await bind(server, path).catch((error: unknown) => {
-        throw bindError(path, error);
-      });
+  if (!(await lock(folder, path))) throw failed(path, 'another process has locked its folder: try again', undefined);
+  await bind(server, path).catch(async (cause: unknown) => {
+    if (!isInUse(cause)) throw bindError(path, cause);
+    await removeStale(path, cause);
+    await bind(server, path).catch((error: unknown) => {
+      throw bindError(path, error);
     });
-  } finally {
-    await folder.close();
-  }
+  });
 }
 
 async function lock(folder: FileHandle, path: string): Promise<boolean> {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -101,5 +101,16 @@ describe('a damaged backup', () => {
       assert.equal(codeOf(result), 'data_mismatch');
       assert.match(messageOf(result), /a later one$/);
     }
+  });
+});
+
+describe('a backup that cannot be read', () => {
+  it('a folder that is given as a backup is refused, and is not left open', async () => {
+    await assert.rejects(readBackup(dir, { state: () => undefined, history: () => undefined }), PoolError);
+
+    // Node.js ends the process when it garbage-collects a file that is still open.
+    const { dev, ino } = statSync(dir);
+    const open = readdirSync('/dev/fd').map((fd) => statSync(`/dev/fd/${fd}`, { throwIfNoEntry: false }));
+    assert.ok(!open.some((file) => file?.dev === dev && file.ino === ino));
   });
 });

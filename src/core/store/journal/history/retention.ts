@@ -162,17 +162,13 @@ async function newestTime(dir: string): Promise<number> {
 
 /** Time of the last readable event in a file. */
 async function timeOfLast({ path }: Numbered): Promise<number | undefined> {
-  const handle = await open(path, 'r');
-  try {
-    const { size } = await handle.stat();
-    for await (const { event } of recordsBackwards(handle, { end: size, from: 0, needles: undefined, chunk: CHUNK })) {
-      const { at }: DomainEvent = event;
-      if (at !== undefined) return at;
-    }
-    return undefined;
-  } finally {
-    await handle.close();
+  await using handle = await open(path, 'r');
+  const { size } = await handle.stat();
+  for await (const { event } of recordsBackwards(handle, { end: size, from: 0, needles: undefined, chunk: CHUNK })) {
+    const { at }: DomainEvent = event;
+    if (at !== undefined) return at;
   }
+  return undefined;
 }
 
 /** Whether an error must end the process, as a failed sync does. Other failures only leave files behind, which is safe. */
