@@ -84,7 +84,7 @@ message StatusResponse {
 `;
 
 const ROOT = protobuf.parse(PROTO, { keepCase: true }).root.resolveAll();
-const AS_OBJECT = { longs: String, enums: String, defaults: true, arrays: true };
+const AS_OBJECT = { longs: String, enums: String, defaults: true, arrays: true } as const;
 
 /** What gRPC needs to call a method. */
 interface EtcdMethod {
