@@ -21,8 +21,6 @@ writeFileSync(
   `${JSON.stringify({ name, version, license, type, dependencies }, null, 2)}\n`,
 );
 
-// Earlier versions have no cache that is still valid in another folder.
-if (process.versions.node.localeCompare('24.12', 'en', { numeric: true }) >= 0)
-  execFileSync(process.execPath, [join(ROOT, 'scripts/fill-cache.mjs'), dist], {
-    stdio: ['ignore', 'ignore', 'inherit'],
-  });
+execFileSync(process.execPath, [join(ROOT, 'scripts/fill-cache.mjs'), dist], {
+  stdio: ['ignore', 'ignore', 'inherit'],
+});

@@ -33,6 +33,7 @@ export function buildDeb(tree: string, runtime: Runtime, compression: 'xz' | 'no
   return path;
 }
 
+/** The libraries of Node.js are in `Pre-Depends`, so that dpkg never replaces a working program with one that cannot start. */
 function control(version: string, runtime: Runtime, files: readonly string[]): string {
   const kibibytes = files.reduce((sum, path) => sum + Math.ceil(statSync(path).size / 1024), 0);
   return `Package: ippool
@@ -40,7 +41,8 @@ Version: ${version}
 Architecture: ${runtime.architecture}
 Maintainer: ${MAINTAINER}
 Installed-Size: ${String(kibibytes)}
-Depends: ${[...DEPENDS, ...runtime.depends].sort().join(', ')}
+Pre-Depends: ${runtime.depends.toSorted().join(', ')}
+Depends: ${DEPENDS.join(', ')}
 Recommends: dnsmasq-base, nftables
 Suggests: etcd-server
 Section: net

@@ -3,5 +3,5 @@
 self=$(command -p readlink -f -- "$0") || exit
 folder=${self%/bin/*}/lib/ippool
 # With exec, Node.js gets the signals, and is the main process of a systemd unit.
-# The flag keeps the heap's young generation small. Under load, Node.js 24 would let it grow to 128 MiB.
+# The flag keeps the heap's young generation small. Under load, Node.js would let it grow many times larger.
 exec "$folder/node" --max-semi-space-size=4 "$folder/dist/main.js" "$@"

@@ -108,7 +108,7 @@ Without a name: ${USUAL.join(', ')}.
   --networks 100000       of isolation, whose requests shrink in proportion
   --only 'GET|split'      a regular expression: the rows that isolation measures; its other tables are 'empty' and 'sizes'.
                           The tables of fleet are 'connect', 'rush', and 'steady'. The parts of footprint are 'idle', 'list',
-                          'peak', and 'koa', each with the version of Node.js, as in 'idle on 24'.
+                          'peak', and 'koa', each with the version of Node.js, as in 'idle on 26'.
                           The rows of commands are named after the commands, as in 'why|backup'.
                           The parts of soak are 'server' and 'agent'.
                           The cases of growth are 'export', 'import', 'hosts', and 'vms'.

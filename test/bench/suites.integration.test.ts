@@ -344,7 +344,7 @@ describe('bench', { concurrency: 2 }, () => {
   it("the benchmark of ippool's resource usage produces a value for every row of its table", async () => {
     const { code, stdout, stderr } = await bench('footprint', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    const rows = rowsOf(stdout, 'Footprint on Node.js 24');
+    const rows = rowsOf(stdout, 'Footprint on Node.js 26');
     assert.equal(rows.length, 8);
     for (const [what = '', own = '', , ratio = ''] of rows) {
       assert.match(own, /^[1-9][\d,]* \(.+–.+\)$/, what);

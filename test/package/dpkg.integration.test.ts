@@ -139,4 +139,13 @@ describe('the Debian package', { skip }, () => {
     await succeed(INSTALL);
     assert.equal(await succeed(ENABLED), '');
   });
+
+  it('dpkg refuses an upgrade before it replaces any file if a library of Node.js is missing', async () => {
+    // This stands for an earlier release, whose Node.js does not need the library.
+    await succeed('dpkg --no-triggers --force-depends --remove libatomic1; echo "echo earlier" > /usr/bin/ippool');
+    const { code, stderr } = await attempt(INSTALL);
+    assert.equal(code, 1);
+    assert.equal(await succeed('ippool'), 'earlier\n');
+    assert.match(stderr, /libatomic1 is not installed/);
+  });
 });

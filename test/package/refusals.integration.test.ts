@@ -11,8 +11,8 @@ import { BUILD } from './build.ts';
 const conda = (major: number) => join(cached(`nodejs-conda-${major}`), 'bin/node');
 
 const CASES: readonly [name: string, flags: () => string[], exitCode: number, message: RegExp][] = [
-  ['an old Node.js', () => ['--node', conda(18)], 1, /is Node.js 18\.\S+ but ippool needs 20\.19.* --node/],
-  ['a Node.js with shared libraries', () => ['--node', conda(22)], 1, /not self-contained: it needs .*libuv.* --node/],
+  ['an old Node.js', () => ['--node', conda(18)], 1, /is Node.js 18\.\S+ but ippool needs 26 or later.* --node/],
+  ['a Node.js with shared libraries', () => ['--node', conda(26)], 1, /not self-contained: it needs .*libuv.* --node/],
   ['a --node binary that is not Node.js', () => ['--node', '/bin/true'], 1, /\/bin\/true is not a Node.js binary/],
   ['a --node path that does not exist', () => ['--node', 'missing/node'], 1, /missing\/node is not a Node.js binary/],
   [

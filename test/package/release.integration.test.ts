@@ -11,7 +11,6 @@ import {
   rmSync,
   statSync,
   symlinkSync,
-  writeFileSync,
 } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -37,7 +36,7 @@ const COMPRESSION = sized('DPKG_DEB_COMPRESSOR_LEVEL=0 GZIP=-1', '');
 
 const skip = missingTools({ 'dpkg-deb': 'dpkg', lintian: 'lintian' });
 
-describe('the files of a release, built with Node 24 under umask 077', { skip }, () => {
+describe('the files of a release, built with Node.js 26 under umask 077', { skip }, () => {
   let folder: string;
   let deb: string;
   let tarball: string;
@@ -48,10 +47,8 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'ippool-release-'));
-    // The cache has only the binary.
-    writeFileSync(join(folder, 'LICENSE'), 'The license of Node.js\n');
-    const node = join(cached('nodejs-org-24'), 'package/bin/node');
-    const flags = ['--node', node, '--node-license', join(folder, 'LICENSE'), '--out', folder];
+    const node = join(cached('nodejs-org-26'), 'package/bin/node');
+    const flags = ['--node', node, '--out', folder];
     const printed = output(
       'sh',
       '-c',
@@ -91,8 +88,8 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
 
   it('release packages depend on the programs and libraries that ippool uses', () => {
     assert.equal(
-      output('dpkg-deb', '--field', deb, 'Depends', 'Recommends'),
-      'Depends: curl, iproute2, libc6 (>= 2.28), libgcc-s1, libstdc++6\nRecommends: dnsmasq-base, nftables\n',
+      output('dpkg-deb', '--field', deb, 'Pre-Depends', 'Depends', 'Recommends'),
+      'Pre-Depends: libatomic1, libc6 (>= 2.28), libgcc-s1, libstdc++6\nDepends: curl, iproute2\nRecommends: dnsmasq-base, nftables\n',
     );
   });
 
@@ -131,9 +128,9 @@ describe('the files of a release, built with Node 24 under umask 077', { skip },
   });
 
   it('release packages contain the licenses', () => {
-    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 24\.[^]* koa 3\S+ \(MIT\)/);
+    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 26\.[^]* koa 3\S+ \(MIT\)/);
     const ofNode = gunzipSync(readFileSync(join(prefix, 'share/doc/ippool/LICENSE.node.gz')));
-    assert.equal(ofNode.toString(), 'The license of Node.js\n');
+    assert.match(ofNode.toString(), /^Node\.js is licensed for use as follows/);
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^koa 3.*\n\n.*MIT License/m);
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
   });

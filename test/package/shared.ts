@@ -14,13 +14,13 @@ const BUILD_ONCE = 'test -s "$0/path" || "$@" > "$0/path"; cat "$0/path"';
 
 /**
  * Returns the path of an uncompressed Debian package of this checkout, which all files of a run share and must not change. Like a
- * release, it includes Node.js 24 with a compile cache, which also makes each command cheaper.
+ * release, it includes Node.js 26 with a compile cache, which also makes each command cheaper.
  */
 export async function sharedPackage(): Promise<string> {
   const parent = process.env.IPPOOL_TEST_SHARED ?? mkdtempSync(join(tmpdir(), 'shared-'));
   const folder = join(parent, `package-${digestOfInputs()}`);
   mkdirSync(folder, { recursive: true });
-  const node = ['--node', join(cached('nodejs-org-24'), 'package/bin/node')];
+  const node = ['--node', join(cached('nodejs-org-26'), 'package/bin/node')];
   const build = [process.execPath, ...BUILD, '--quick', '--out', folder, ...node];
   const args = [folder, 'sh', '-ec', BUILD_ONCE, folder, ...build];
   const { stdout } = await promisify(execFile)('flock', args, { cwd: SOURCE });

@@ -19,7 +19,7 @@ export interface Programs {
 
 /** The Node.js of the image and of the Debian package. */
 export function shippedNode(): string {
-  return join(cached('nodejs-org-24'), 'package/bin/node');
+  return join(cached('nodejs-org-26'), 'package/bin/node');
 }
 
 /** Runs Node.js without the caller's variables: NODE_EXTRA_CA_CERTS alone doubles its start. */

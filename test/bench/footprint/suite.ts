@@ -30,9 +30,7 @@ export const footprint: Suite<readonly Footprint[]> = {
         ...cellsOf(readings.filter((reading) => reading.what === what)),
         String(goal),
       ]),
-      notes: [
-        "The baselines are a node:http server, a node:http GET, and a server of only Koa's three packages. The goals are for Node.js 24.",
-      ],
+      notes: ["The baselines are a node:http server, a node:http GET, and a server of only Koa's three packages."],
     })),
 };
 
