@@ -3,9 +3,9 @@
 # Use:    docker exec ippool ippool list
 # Settings are environment variables (IPPOOL_NETWORK …) or flags after the image name. See docs/start/install.md.
 
-# BASE can be any image with a supported Node version and npm, such as node:22-bookworm-slim. Only the Node binary and its
+# BASE can be any image with Node.js 26 or later and npm, such as node:26-trixie-slim. Only the Node binary and its
 # shared libraries are copied into the final image. Debian's `nodejs` package does not work, because it needs more files.
-ARG BASE=node:24-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 # BUSYBOX can be any image with a statically linked /bin/busybox.
 ARG BUSYBOX=busybox:1.37-musl
 

@@ -8,10 +8,10 @@ import { pathOf } from '../support/programs/tools.ts';
 
 const run = promisify(execFile);
 
-/** What the Dockerfile and npm call; every one is also in node:24-bookworm-slim. */
+/** What the Dockerfile and npm call; every one is also in node:26-bookworm-slim. */
 const PROGRAMS = ['sh', 'env', 'install', 'flock', 'dpkg-query'];
 /** Records of dpkg about the libraries of Node, for the bill of materials. */
-const RECORDS = /^(?:libc6|libgcc-s1|libstdc\+\+6)\b.*\.list$/;
+const RECORDS = /^(?:libatomic1|libc6|libgcc-s1|libstdc\+\+6)\b.*\.list$/;
 const PASSWD = 'root:x:0:0:root:/root:/bin/sh\n';
 
 /** A stand-in for an image on which the Dockerfile builds. */
@@ -25,19 +25,21 @@ export interface Base {
 /** Lays out the stand-ins in the subfolders `node` and `busybox`. */
 export async function layBases(folder: string): Promise<Base[]> {
   const dockerfile = pageText('Dockerfile');
-  const [, node = '', major = ''] = /^ARG BASE=(node:(\d+)-\S+)$/m.exec(dockerfile) ?? [];
-  const [, busybox = ''] = /^ARG BUSYBOX=(\S+)$/m.exec(dockerfile) ?? [];
-  const roots = { node: join(folder, 'node'), busybox: join(folder, 'busybox') };
-  const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', ...(await layNode(roots.node, major)) };
-  await layBusybox(roots.busybox);
-  return [
-    { name: node, root: roots.node, env },
-    { name: busybox, root: roots.busybox, env: {} },
-  ];
+  const [, name = ''] = /^ARG BUSYBOX=(\S+)$/m.exec(dockerfile) ?? [];
+  const busybox = { name, root: join(folder, 'busybox'), env: {} };
+  await layBusybox(busybox.root);
+  return [await layNodeBase(join(folder, 'node'), dockerfile), busybox];
+}
+
+/** Lays out the stand-in for the image of Node.js that the text of a Dockerfile names. */
+export async function layNodeBase(root: string, dockerfile: string): Promise<Base> {
+  const [, name = '', major = ''] = /^ARG BASE=(node:(\d+)-\S+)$/m.exec(dockerfile) ?? [];
+  const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', ...(await layNode(root, major)) };
+  return { name, root, env };
 }
 
 /**
- * Lays out the root of an image that stands in for node:24-bookworm-slim, so that no registry of images is needed. Node is
+ * Lays out the root of an image that stands in for node:26-bookworm-slim, so that no registry of images is needed. Node is
  * the binary of nodejs.org, as in that image, from its package on npm; everything else comes from this host.
  *
  * @param major version of Node

@@ -111,7 +111,12 @@ describe('the image of the Dockerfile', { skip }, () => {
       assert.ok(purls.includes(purl), `${purl} is not in ${purls.join(' ')}`);
     }
     assert.ok(!purls.some((purl) => purl.startsWith('pkg:npm/esbuild@')), 'esbuild makes the bundle, and is not in it');
-    for (const start of ['pkg:generic/node@24.', 'pkg:generic/busybox@1.', 'pkg:deb/debian/libc6@2.']) {
+    for (const start of [
+      'pkg:generic/node@26.',
+      'pkg:generic/busybox@1.',
+      'pkg:deb/debian/libatomic1@',
+      'pkg:deb/debian/libc6@2.',
+    ]) {
       assert.ok(
         purls.some((purl) => purl.startsWith(start)),
         start,

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { layBases } from '../../container/base.ts';
+import { layBases, layNodeBase } from '../../container/base.ts';
 import { SOURCE } from '../../container/build.ts';
 import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
@@ -31,8 +31,13 @@ export class Site {
 
   static async make(): Promise<Site> {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-bases-'));
-    const bases = await layBases(folder);
     const previous = previousRelease();
+    const previousBase = await layNodeBase(
+      join(folder, 'previous-node'),
+      readFileSync(join(previous, 'Dockerfile'), 'utf8'),
+    );
+    // If both releases name the same image, the later import replaces the earlier one.
+    const bases = [previousBase, ...(await layBases(folder))];
     const host = await makeDockerHost({
       current: SOURCE,
       previous,
