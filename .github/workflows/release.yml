@@ -22,7 +22,7 @@ jobs:
           - { architecture: arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     # The package includes this Node.js, which is the same binary as in the base image of the Dockerfile.
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 30
     steps:
       - &checkout

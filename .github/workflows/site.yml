@@ -12,7 +12,7 @@ permissions:
 jobs:
   build:
     runs-on: ubuntu-24.04
-    container: node:24-bookworm
+    container: node:26-bookworm
     timeout-minutes: 15
     steps:
       - uses: actions/checkout@v7

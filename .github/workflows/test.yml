@@ -27,16 +27,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tiers 1/4, tiers 2/4, tiers 3/4, tiers 4/4]
-        # The long tiers run on the Node.js that we ship, and the checks on the oldest that we support.
-        node: [24]
-        include:
-          - part: checks
-            node: 20
+        part: [checks, tiers 1/4, tiers 2/4, tiers 3/4, tiers 4/4]
     runs-on: ubuntu-24.04
     # scripts/test-setup.sh supports Debian 12. The tests create namespaces and mounts, and need a first process that reaps orphans.
     container:
-      image: node:${{ matrix.node }}-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 95
     steps:
@@ -81,7 +76,7 @@ jobs:
         shard: [1/6, 2/6, 3/6, 4/6, 5/6, 6/6]
     runs-on: ubuntu-24.04
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     timeout-minutes: 360
     steps:
@@ -99,27 +94,12 @@ jobs:
       - *pack
       - *upload
 
-  # The newest version that docs/concepts/guarantees.md names.
-  newest-node:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-24.04
-    container:
-      image: node:26-bookworm
-      options: --init
-    timeout-minutes: 30
-    steps:
-      - *checkout
-      - *trust
-      - run: npm test
-      - *pack
-      - *upload
-
   # Fails if the tests that need only Node cover fewer lines than package.json demands.
   coverage:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     timeout-minutes: 60
     steps:

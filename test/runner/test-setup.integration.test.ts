@@ -108,8 +108,8 @@ function programsFor(...paths: string[]): string[] {
 const COMPUTED = {
   '*-clients': ['test/features/clouds/provider/gcp', 'google-clients'],
   'chroot-*': ['test/features/clouds/provider/neighbor', 'chroot-neighbor'],
-  'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-22'],
-  'nodejs-org-*': ['test/container', 'nodejs-org-24'],
+  'nodejs-conda-*': ['test/package/refusals.integration.test.ts', 'nodejs-conda-26'],
+  'nodejs-org-*': ['test/container', 'nodejs-org-26'],
   'postgresql-*': ['test/features/cluster/postgres/versions.faults.test.ts', 'postgresql-18'],
 } as const;
 
@@ -117,8 +117,8 @@ const COMPUTED = {
 const ONLY_IF_NAMED = ['real-host-kubernetes', 'real-host-kernel'];
 
 describe('the programs that scripts/test-setup.sh chooses', () => {
-  it('given the .ci folder and tests that need no external program, test-setup.sh installs only actionlint, Node.js, and shellcheck', () => {
-    assert.deepEqual(programsFor('.ci', 'test/base/net').sort(), ['actionlint', 'nodejs-org-24', 'shellcheck']);
+  it('given the .ci folder and tests that need no external program, test-setup.sh installs only actionlint and shellcheck', () => {
+    assert.deepEqual(programsFor('.ci', 'test/base/net').sort(), ['actionlint', 'shellcheck']);
   });
 
   it('for the upgrade tests, test-setup.sh builds an older ippool release before it installs that release with npm', () => {

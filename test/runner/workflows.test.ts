@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
+import { oldestNode } from '../../src/base/process/version.ts';
 
 interface Job {
   readonly uses?: string;
@@ -9,7 +10,6 @@ interface Job {
   readonly needs?: string;
   readonly steps?: readonly { uses?: string; if?: string; run?: string }[];
   readonly container?: string | { image: string };
-  readonly strategy?: { matrix: { node?: number[] } };
 }
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -27,21 +27,15 @@ describe('the workflows', () => {
     for (const [name, job] of Object.entries(release)) assert.ok(followsTests(job), name);
   });
 
-  it('the CI workflows run the long test suites on the Node.js version that the Docker image ships', () => {
-    const shipped = Number(/BASE=\S*node:(\d+)/.exec(read('Dockerfile'))?.[1]);
-    assert.deepEqual(test.quick?.strategy?.matrix.node, [shipped]);
-    for (const job of [test.full, release.package]) assert.equal(imageOf(job), `node:${shipped}-bookworm`);
+  it('the CI workflows and the Docker image use the Node.js version that package.json requires', () => {
+    const required = `node:${oldestNode()}-bookworm`;
+    assert.equal(/^ARG BASE=(.*)$/m.exec(read('Dockerfile'))?.[1], `${required}-slim`);
+    for (const job of [...Object.values(test), release.package, jobsOf('site').build])
+      assert.equal(imageOf(job), required);
   });
 
   it('the CI workflows measure the coverage once a week', () => {
     const job = Object.values(test).find(({ steps }) => steps?.some(({ run }) => run === 'npm run coverage'));
-    assert.match(job?.if ?? '', /== 'schedule'/);
-  });
-
-  it('the CI workflows run npm test once a week on the newest Node.js that the guarantees name', () => {
-    const newest = /tested on [^.]*\b(\d+)\./.exec(read('docs/concepts/guarantees.md'))?.[1];
-    const job = Object.values(test).find(({ steps }) => steps?.some(({ run }) => run === 'npm test'));
-    assert.equal(imageOf(job), `node:${newest}-bookworm`);
     assert.match(job?.if ?? '', /== 'schedule'/);
   });
 
