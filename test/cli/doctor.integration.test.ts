@@ -258,17 +258,10 @@ describe('the disk', () => {
 });
 
 describe('the machine', () => {
-  it('doctor mentions the end of life of Node.js 20 without failing', () => {
-    const [old] = checkVersions('20.19', 'v20.20.2', '6.1.0');
-    assert.equal(old?.level, 'ok');
-    assert.match(old.what, /^v20\.20\.2 .*end of life/);
-    assert.equal(checkVersions('20.19', 'v22.0.0', '6.1.0')[0]?.what, 'v22.0.0');
-  });
-
   it('ippool doctor checks that Node.js and the kernel are recent enough, and that the system clock has been set', () => {
-    assert.deepEqual(levels(checkVersions('20.19', 'v20.19.0', '6.1.0-28-amd64')), ['ok', 'ok']);
-    assert.deepEqual(levels(checkVersions('20.19', 'v20.9.0', '4.9.0')), ['problem', 'warning']);
-    assert.deepEqual(levels(checkVersions('20.19', 'v100.0.0', '10.0')), ['ok', 'ok']);
+    assert.deepEqual(levels(checkVersions('26', 'v26.0.0', '6.1.0-28-amd64')), ['ok', 'ok']);
+    assert.deepEqual(levels(checkVersions('26', 'v24.24.1', '4.9.0')), ['problem', 'warning']);
+    assert.deepEqual(levels(checkVersions('26', 'v100.0.0', '10.0')), ['ok', 'ok']);
     assert.equal(checkClock(0).level, 'problem');
   });
 });

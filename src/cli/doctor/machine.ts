@@ -2,10 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { isLinux } from '../../base/process/platform.ts';
 
-/** The oldest kernel that Node 20 and later support. */
+/** The oldest kernel that Node.js 26 supports. */
 const KERNEL = '4.18';
-/** The oldest major version of Node.js that still gets security fixes. */
-const MAINTAINED_NODE = '22';
 /** A clock that is earlier than this date, which precedes ippool's first release, has never been set. */
 const FIRST = Date.UTC(2026, 0, 1);
 /** systemd-timesyncd creates this file when it has synchronized the clock. */
@@ -18,7 +16,7 @@ const TIME_SERVICES: ReadonlySet<string> = new Set(['chronyd', 'ntpd', 'openntpd
  *
  * @param oldest the oldest version of Node.js that ippool runs on
  *
- * @param node the running version, such as v24.1.0
+ * @param node the running version, such as v26.1.0
  *
  * @param kernel the kernel release, such as 6.1.0-28-amd64
  */
@@ -32,15 +30,10 @@ export function checkVersions(oldest: string, node: string, kernel: string): Dia
   ];
 }
 
-/**
- * Checks the version of Node.js. A version past its end of life still counts as `ok`, because a warning would make doctor fail on a
- * supported system.
- */
 function checkNode(oldest: string, node: string): Diagnosis {
-  const version = node.slice(1);
-  if (isBefore(version, oldest)) return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);
-  if (!isBefore(version, MAINTAINED_NODE)) return ok('Node.js', node);
-  return ok('Node.js', `${node} works, but has reached its end of life; Node.js 24 still gets security fixes`);
+  if (isBefore(node.slice(1), oldest))
+    return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);
+  return ok('Node.js', node);
 }
 
 /** @param now milliseconds since 1970 */
