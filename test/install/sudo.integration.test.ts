@@ -4,16 +4,12 @@ import { chownSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkS
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
-import { missingProgram } from '../support/programs/tools.ts';
 import { IS_FULL_SIZE } from '../support/size.ts';
 import { SOURCE } from './checkout.ts';
 import { copyProgram } from './copy-program.ts';
 
 const OTHER_USER = 12_345;
-/** Node.js 20 has no compile cache. */
-const node24 = () => join(cached('nodejs-org-24'), 'package/bin/node');
-const skip = (process.getuid?.() !== 0 && 'needs root') || missingProgram(node24);
+const skip = process.getuid?.() !== 0 && 'needs root';
 
 describe("sudo in a user's clone", { skip }, () => {
   if (!IS_FULL_SIZE) return;
@@ -30,7 +26,7 @@ describe("sudo in a user's clone", { skip }, () => {
     for (const owner of [0, OTHER_USER]) {
       rmSync(cache, { recursive: true, force: true });
       chownSync(join(folder, 'dist'), owner, owner);
-      execFileSync(node24(), [main, '--version']);
+      execFileSync(process.execPath, [main, '--version']);
       assert.equal(existsSync(cache), owner === 0);
     }
   });
@@ -40,7 +36,7 @@ describe("sudo in a user's clone", { skip }, () => {
       cpSync(join(SOURCE, name), join(folder, name), { recursive: true });
     }
     symlinkSync(join(SOURCE, 'node_modules'), join(folder, 'node_modules'));
-    mkdirSync(join(folder, 'dist/.cache/v24'), { recursive: true });
+    mkdirSync(join(folder, 'dist/.cache/v26'), { recursive: true });
     chownSync(join(folder, 'dist/.cache'), OTHER_USER, OTHER_USER);
     writeFileSync(join(folder, 'dist/stale.js'), '');
     // Without this capability, root can write only its own folders, like any user.

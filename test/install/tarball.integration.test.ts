@@ -3,9 +3,14 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { brokenReferences } from '../docs/references.ts';
+import { unwrappedText } from '../support/page.ts';
+import { cached } from '../support/programs/cache.ts';
+import { missingProgram } from '../support/programs/tools.ts';
 import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
 import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
+
+const oldNode = () => join(cached('nodejs-org-24'), 'package/bin');
 
 describe('the tarball of `npm pack`, installed globally', () => {
   let checkout: Checkout;
@@ -39,6 +44,22 @@ describe('the tarball of `npm pack`, installed globally', () => {
     await stop(run);
     assert.equal(run.stderr(), '', 'an installed package needs no setup');
   });
+
+  it(
+    "on an old Node.js, the manual's npm command says which version it needs, and replaces no file",
+    { skip: missingProgram(oldNode) },
+    async () => {
+      const [, flags = ''] =
+        /^sudo npm install (.*) \/usr\/local "/m.exec(unwrappedText('docs/start/install.md')) ?? [];
+      const marker = join(prefix, 'lib/node_modules/ippool/earlier');
+      writeFileSync(marker, '');
+      const line = `PATH="$0:$PATH" npm install --offline ${flags} "$1" ./ippool-*.tgz`;
+      const run = checkout.spawnBeside('sh', ['-c', line, oldNode(), prefix]);
+      assert.equal((await run.exited).code, 1, run.stderr());
+      assert.match(run.stderr(), /Required: \{"node":">=26"\}/);
+      assert.ok(existsSync(marker));
+    },
+  );
 
   it('the installed npm tarball has the scripts for hosts, ready to run', async () => {
     const config = join(prefix, 'lib/node_modules/ippool/config');
