@@ -151,7 +151,7 @@ describe('the own token of a hypervisor', () => {
       const { status, text } = await allocate('a', body);
       assert.equal(status, 409, text);
       assert.doesNotMatch(
-        text.replace(`vm move ${body.vm_id} `, '').replace(`migrate-begin ${body.vm_id}.`, ''),
+        text.replace(`vm move ${body.vm_id} `, '').replace(`migrate-begin ${body.vm_id} `, ''),
         /vm-b|"b"| b\b/,
       );
     }
