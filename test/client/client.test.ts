@@ -96,8 +96,7 @@ describe('client.allocations', () => {
 describe('client: records', () => {
   it('the API client sends its configured user name, which then appears in the audit log and the address history', async () => {
     const { ip } = await client.ip.allocate({ vm_id: 'vm-audited' });
-    const entries = [];
-    for await (const entry of client.audit({ action: 'ip_allocated', limit: 1 })) entries.push(entry);
+    const entries = await Array.fromAsync(client.audit({ action: 'ip_allocated', limit: 1 }));
     assert.deepEqual(
       entries.map(({ resource, user }) => [resource, user]),
       [[ip, 'operator']],
@@ -160,9 +159,7 @@ describe('client: errors', () => {
 
 describe('client: streams', () => {
   const rowsOf = async <T>(rows: AsyncIterable<T>): Promise<T[]> => {
-    const all = [];
-    for await (const row of rows) all.push(row);
-    return all;
+    return Array.fromAsync(rows);
   };
   /** A server that always responds with this body, in these chunks. */
   const answering = (pieces: readonly (string | Error)[], type = 'application/x-ndjson; charset=utf-8') => {

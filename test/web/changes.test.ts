@@ -16,8 +16,7 @@ describe('the latest changes', () => {
     await hv1.confirm(1);
     const { id } = await admin.networks.reserve('lan', { range: '10.9.0.2', reason: 'printer' });
     await admin.networks.unreserve('lan', id);
-    const entries = [];
-    for await (const entry of admin.audit({})) entries.push(entry);
+    const entries = await Array.fromAsync(admin.audit({}));
     assert.equal(entries.filter(({ action }) => action.startsWith('reservation_')).length, 6);
     assert.deepEqual(
       summarizeChanges(entries)

@@ -43,9 +43,7 @@ for (const { name, skip, start } of [ETCD, POSTGRES]) {
         }
       });
     const listed = async (client: Client, network: string) => {
-      const found: NetworkAllocation[] = [];
-      for await (const each of client.allocations.list({ network })) found.push(each);
-      return found;
+      return Array.fromAsync(client.allocations.list({ network }));
     };
     const times = <T>(count: number, make: (n: number) => T) => Array.from({ length: count }, (_, n) => make(n));
 

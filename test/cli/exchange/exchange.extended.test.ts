@@ -27,9 +27,7 @@ function file(name: string, lines: readonly string[]): string {
 }
 
 async function held(filter: Parameters<Client['allocations']['list']>[0] = {}): Promise<NetworkAllocation[]> {
-  const all = [];
-  for await (const allocation of client.allocations.list(filter)) all.push(allocation);
-  return all;
+  return Array.fromAsync(client.allocations.list(filter));
 }
 
 /** What an import is to bring back: all but what belongs to the moment. */

@@ -11,9 +11,7 @@ async function collect(...lists: Generator<ExportRecord>[]): Promise<ImportPart[
   const all = (function* () {
     for (const list of lists) yield* list;
   })();
-  const parts: ImportPart[] = [];
-  for await (const part of exportPartsOf(all)) parts.push(part);
-  return parts;
+  return Array.fromAsync(exportPartsOf(all));
 }
 
 const sizesOf = ({ lines, repeated }: ImportPart) => [lines.networks?.length, lines.allocations?.length, repeated];

@@ -123,8 +123,7 @@ describe('service.feed', () => {
   it('a slow event subscriber gets every event, from the stored history if the events are no longer buffered in memory', async () => {
     const { feed, commit } = await site();
     const { seen, listener } = noting();
-    let go: () => void = () => undefined;
-    const gate = new Promise<void>((resolve) => (go = resolve));
+    const { promise: gate, resolve: go } = Promise.withResolvers<void>();
     feed.subscribe({ ...listener, receive: (delivered) => (void listener.receive(delivered), gate) });
     await commit(50);
     await untilLoopIdle();

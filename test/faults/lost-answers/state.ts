@@ -10,7 +10,7 @@ const RANDOM_ID = /\b(?:net|plan|prop|token|hook|res)-[a-z\d]{8,13}\b/g;
 
 export async function stateOf(client: Client): Promise<State> {
   const networks = await client.networks.list();
-  const allocations = await listOf(client.allocations.list());
+  const allocations = await Array.fromAsync(client.allocations.list());
   const renumberings = await client.renumberings.list();
   const providers = await client.providers.list();
   const objects: Record<string, unknown> = {};
@@ -32,7 +32,7 @@ export async function stateOf(client: Client): Promise<State> {
     tenants: await client.tokens.tenants(),
     webhooks: await client.webhooks.list(),
     accounts: await client.accounts.list(),
-    expired: (await listOf(client.allocations.list({ status: 'expired' }))).length,
+    expired: (await Array.fromAsync(client.allocations.list({ status: 'expired' }))).length,
     plans: await Promise.all((await client.plans.list()).map(({ id }) => client.plans.get(id))),
     recommendations: (await client.recommendations.list()).map(({ kind }) => kind),
     hosts: await client.hosts.listAll(),
@@ -42,7 +42,7 @@ export async function stateOf(client: Client): Promise<State> {
     limits: await Promise.all(providers.map(({ name }) => client.providers.limits(name))),
     freezes: await client.providers.freezes(),
     policies: await client.proposals.policies(),
-    proposals: await listOf(client.proposals.list()),
+    proposals: await Array.fromAsync(client.proposals.list()),
     rules: await client.drift.rules(),
     links: await client.drift.links(),
     mappings: await client.drift.mappings(),
@@ -59,10 +59,4 @@ function settingsOf(network: object): object {
 function textOf(value: unknown): string {
   const text = JSON.stringify(value, (name, each: unknown) => (UNSTABLE.test(name) ? undefined : each));
   return text.replaceAll(TIME, 'TIME').replaceAll(RANDOM_ID, 'ID');
-}
-
-async function listOf<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = [];
-  for await (const item of items) all.push(item);
-  return all;
 }

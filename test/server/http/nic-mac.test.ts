@@ -12,9 +12,7 @@ async function start(t: TestContext, ...given: string[]) {
   const networks = ['network add 10.1.0.0/24 --name lan', 'network add fd00:1::/64 --name lan6 --unique-mac'];
   const site = await siteFor(t, { given: [...networks, `allocate web1 -n lan,lan6 --mac ${OLD}`, ...given] });
   const addressesOf = async (vm_id: string) => {
-    const all = [];
-    for await (const allocation of site.client.allocations.list({ vm_id })) all.push(allocation);
-    return all;
+    return Array.fromAsync(site.client.allocations.list({ vm_id }));
   };
   const macsOf = async (vm: string) => (await addressesOf(vm)).map(({ mac }) => mac).sort();
   const [first] = await addressesOf('web1');

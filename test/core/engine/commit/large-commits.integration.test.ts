@@ -20,12 +20,6 @@ const ipAt = (n: number) => `10.1.${n >> 7}.${2 + (n % 128)}`;
 const importRows = () => many((index) => ({ list: 'allocations', index, row: { ...requests()[0], ...rowOf(index) } }));
 const rowOf = (n: number) => ({ owner: { vm_id: `vm-${n}`, nic: '' }, ip: ipAt(n) });
 
-async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const list: T[] = [];
-  for await (const item of items) list.push(item);
-  return list;
-}
-
 /** A service on a journal, with the networks `default` and `large`. */
 async function start(t: TestContext, options: Partial<JournalOptions> = {}) {
   const place = await Place.make(t);
@@ -97,7 +91,10 @@ describe('while a large commit is being applied', () => {
     await Promise.all([resume(), hook]);
     await until(() => published.length === 2, EVERY_TURN);
     assert.deepEqual(published, [MANY, 1]);
-    assert.equal((await all(store.history.search({ network: 'large', types: ['ip_allocated'] }))).length, MANY);
+    assert.equal(
+      (await Array.fromAsync(store.history.search({ network: 'large', types: ['ip_allocated'] }))).length,
+      MANY,
+    );
     await assertStored(service);
   });
 

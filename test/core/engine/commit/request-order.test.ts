@@ -34,8 +34,7 @@ const IMPORT = ({ imports }: Service) =>
 /** Delays the next barrier, as a slow database would. Returns the function that ends it. */
 function delayBarrier({ store }: Service): () => void {
   const barrier = store.barrier.bind(store);
-  let resume = (): void => undefined;
-  const resumed = new Promise<void>((resolve) => (resume = resolve));
+  const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
   store.barrier = () => {
     store.barrier = barrier;
     return resumed;

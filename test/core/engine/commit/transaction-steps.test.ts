@@ -264,8 +264,7 @@ describe('a request whose client has left during a stall', () => {
 describe('a commit whose outcome in the cluster is unknown', () => {
   /** Lets a commit time out, and returns the function that makes its outcome known. */
   async function timeOut(store: ManualStore, change: Promise<unknown>) {
-    let makeKnown = (): void => undefined;
-    const known = new Promise<void>((resolve) => (makeKnown = resolve));
+    const { promise: known, resolve: makeKnown } = Promise.withResolvers<void>();
     store.outcomesKnown = () => known;
 
     store.commits[0].fail(new PoolError('store_unavailable', 'timed out'));

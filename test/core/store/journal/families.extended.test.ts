@@ -17,8 +17,7 @@ const stateOf = (reducers: Reducers) => [...reducers.snapshot().events];
 
 async function open(place: Place, options: { readonly compact?: boolean } = {}) {
   const reducers = empty();
-  let finish: () => void;
-  const compacted = new Promise<void>((resolve) => (finish = resolve));
+  const { promise: compacted, resolve: finish } = Promise.withResolvers<void>();
   const log = (_level: string, _facts: unknown, message: string) => {
     if (message === 'journal compacted') finish();
   };

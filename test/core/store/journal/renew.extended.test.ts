@@ -99,8 +99,7 @@ describe('journal: a folder of an earlier format version', () => {
   it('opening an old-format data folder writes a journal and a snapshot in the current format without waiting for a commit', async (t) => {
     const { place, state } = await older(t, 'records');
     const logs: string[] = [];
-    let compacted: () => void;
-    const snapshot = new Promise<void>((resolve) => (compacted = resolve));
+    const { promise: snapshot, resolve: compacted } = Promise.withResolvers<void>();
     const log = (_level: string, _facts: unknown, message: string) => {
       logs.push(message);
       if (message === 'journal compacted') compacted();

@@ -12,7 +12,6 @@ import { defined } from './environment.ts';
 import { serve } from './fake-server.ts';
 import { changeableGoogle } from './gcp/changeable.ts';
 import { gcpEnvironment, SUBSCRIPTION, TOKEN } from './gcp/fake.ts';
-import { collect } from './reading.ts';
 import { subnetOf } from './site-scenario.ts';
 
 const CLOUDS = [
@@ -46,7 +45,7 @@ async function assertSucceeds({ providers }: Client, number: number): Promise<vo
 }
 
 async function driftOf(client: Client): Promise<string[]> {
-  const drifts = (await collect(client.drift.list())).filter(({ subject }) => subject.endsWith('/25'));
+  const drifts = (await Array.fromAsync(client.drift.list())).filter(({ subject }) => subject.endsWith('/25'));
   return drifts.map(({ kind, subject }) => `${kind} ${subject}`).sort();
 }
 
@@ -87,7 +86,7 @@ describe('a cloud of 50 networks in the built server', { concurrency: true, time
       await assertSucceeds(client, 1);
       assert.deepEqual(await driftOf(client), subnets.map(({ cidr }) => `unmanaged ${cidr}`).sort());
       await client.drift.remedy({ remedy: 'import', dry_run: false });
-      assert.deepEqual(await collect(client.drift.list()), []);
+      assert.deepEqual(await Array.fromAsync(client.drift.list()), []);
 
       site.remove(subnetOf(3));
       site.put([subnetOf(50)]);
@@ -95,7 +94,7 @@ describe('a cloud of 50 networks in the built server', { concurrency: true, time
       await assertSucceeds(client, 2);
       assert.deepEqual(await driftOf(client), ['missing 10.77.3.0/25', 'unmanaged 10.77.50.0/25']);
       for (const remedy of ['correct', 'import'] as const) await client.drift.remedy({ remedy, dry_run: false });
-      assert.deepEqual(await collect(client.drift.list()), []);
+      assert.deepEqual(await Array.fromAsync(client.drift.list()), []);
 
       await server.stop();
       const files = readdirSync(data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());

@@ -5,7 +5,6 @@ import { describe, it } from 'node:test';
 import type { Client } from '../../../../src/client/client.ts';
 import { ETCD, POSTGRES } from '../../../cli/databases/shared-databases.ts';
 import { until } from '../../../support/until.ts';
-import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
 
 // The tests hold wherever a kill lands.
@@ -47,7 +46,7 @@ async function decide(client: Client): Promise<void> {
   const { drift } = client;
   await push(client, ['10.1.0.8', '10.1.0.9']);
   await drift.remedy({ remedy: 'correct', dry_run: false });
-  const [{ id } = assert.fail()] = await collect(drift.list());
+  const [{ id } = assert.fail()] = await Array.fromAsync(drift.list());
   await drift.ignore(id, { reason: 'a printer', until: '2999-01-01' });
   await drift.remedy({ remedy: 'decline', dry_run: false });
   await push(client, ['10.1.0.8', '10.1.0.9']);
@@ -55,11 +54,11 @@ async function decide(client: Client): Promise<void> {
 }
 
 async function announced(client: Client) {
-  return (await collect(client.audit({ action: 'drift_found' }))).map(({ details }) => details);
+  return (await Array.fromAsync(client.audit({ action: 'drift_found' }))).map(({ details }) => details);
 }
 
 async function stateOf({ drift }: Client) {
-  const drifts = await collect(drift.list({}, 'all'));
+  const drifts = await Array.fromAsync(drift.list({}, 'all'));
   const links = await drift.links();
   const rules = await drift.rules();
   assert.deepEqual(

@@ -8,7 +8,6 @@ import { awsEnvironment, FakeAws, HOME } from './aws/fake.ts';
 import { isChange } from './aws/writable.ts';
 import { defined } from './environment.ts';
 import { serve } from './fake-server.ts';
-import { collect } from './reading.ts';
 import { succeed, tools } from './servers.ts';
 
 const region = 'eu-west-1';
@@ -101,7 +100,7 @@ describe('a proposal in a real server', { concurrency: true, timeout: 600_000 },
 
       await realize(client, '10.0.2.0/24');
       const { status, sent } = await untilEnded(client);
-      const audited = await collect(client.audit({ action: 'call_ended' }));
+      const audited = await Array.fromAsync(client.audit({ action: 'call_ended' }));
       assert.deepEqual([status, changes], ['done', ['ec2:CreateSubnet', 'ec2:CreateSubnet']]);
       assert.match(sent.at(-1)?.provider_request_id ?? '', /^request-\d+$/);
       assert.ok(JSON.stringify(audited).includes(`"${sent.at(-1)?.provider_request_id}"`));

@@ -6,7 +6,7 @@ import { ProviderError } from '../../../../src/base/provider-error.ts';
 import { CAPABILITY_OF, kindsOf, listPages } from '../../../../src/features/clouds/provider/listing.ts';
 import type { Provider, ProviderSettings, ProviderType } from '../../../../src/features/clouds/provider/provider.ts';
 import { type TestContext, testContext, type TestContextOptions } from './context.ts';
-import { assertCanonical, collect, type Located, never, pagesOf, readSite, resourcesOf } from './reading.ts';
+import { assertCanonical, type Located, never, pagesOf, readSite, resourcesOf } from './reading.ts';
 
 type Fault = 'throttled' | 'transient' | 'denied';
 
@@ -69,7 +69,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
     });
 
     it('a provider lists each cloud account once, with an identifier and at least one region', async () => {
-      const accounts = await collect(create().accounts(never()));
+      const accounts = await Array.fromAsync(create().accounts(never()));
       assert.equal(new Set(accounts.map(({ key }) => key)).size, accounts.length);
       for (const { key, regions } of accounts) {
         assert.match(key, /^[a-z]+:\S+$/);
@@ -154,7 +154,7 @@ export function describeProvider(name: string, seed: () => SeededSite | Promise<
             return send(attempt);
           });
         const listing = { account, region, signal: controller.signal };
-        await assert.rejects(collect(listPages(create({ ...context, call }), kind, listing)), isReason);
+        await assert.rejects(Array.fromAsync(listPages(create({ ...context, call }), kind, listing)), isReason);
       }
     });
 

@@ -14,19 +14,15 @@ export interface Located extends Location {
 /** A signal that is never aborted. */
 export const never = (): AbortSignal => new AbortController().signal;
 
-export async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = [];
-  for await (const item of items) all.push(item);
-  return all;
-}
-
 export function pagesOf(
   provider: Provider,
   kind: ResourceKind,
   at: Location,
   checkpoint?: string,
 ): Promise<ListingPage[]> {
-  return collect(listPages(provider, kind, { account: at.account, region: at.region, checkpoint, signal: never() }));
+  return Array.fromAsync(
+    listPages(provider, kind, { account: at.account, region: at.region, checkpoint, signal: never() }),
+  );
 }
 
 /** The resources of pages, each once, sorted by kind and id. */
@@ -38,7 +34,7 @@ export function resourcesOf(pages: readonly ListingPage[]): Resource[] {
 /** All that a provider has, in each of its locations. */
 export async function readSite(provider: Provider): Promise<Located[]> {
   const site: Located[] = [];
-  for (const { key: account, regions } of await collect(provider.accounts(never()))) {
+  for (const { key: account, regions } of await Array.fromAsync(provider.accounts(never()))) {
     for (const region of regions) {
       const pages: ListingPage[] = [];
       for (const kind of kindsOf(provider)) pages.push(...(await pagesOf(provider, kind, { account, region })));

@@ -11,7 +11,7 @@ import { openSite } from './azure/site.ts';
 import { testContext } from './context.ts';
 import { defined } from './environment.ts';
 import { writableGoogle } from './gcp/writable.ts';
-import { collect, pagesOf, resourcesOf } from './reading.ts';
+import { pagesOf, resourcesOf } from './reading.ts';
 import type { WritableSite } from './writing.ts';
 
 const cidr = '10.0.7.0/24';
@@ -44,7 +44,7 @@ describe('a realized network in the built server', { timeout: 600_000 }, () => {
           .map((each) => each.name);
       const assertDone = async () => {
         const { status } = await until(async () => {
-          const [newest] = await collect(proposals.list());
+          const [newest] = await Array.fromAsync(proposals.list());
           return newest && !['approved', 'running'].includes(newest.status) ? newest : undefined;
         });
         assert.equal(status, 'done');

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { ObservedVm } from '../../../../src/features/observed/resource.ts';
 import { type ListingStep, pagesOf } from '../../../../src/features/clouds/provider/steps.ts';
-import { collect } from './reading.ts';
 
 /** Has a page for each token and one before them. Its last token is empty, as some APIs send it. */
 const step = (name: string, tokens: readonly string[]): ListingStep<ObservedVm> => ({
@@ -16,7 +15,7 @@ const STEPS = [step('a', ['x:y']), step('ab', []), step('c', ['z'])];
 
 describe('a listing in steps', () => {
   it('a paginated listing of cloud resources that spans several API calls can resume after any page', async () => {
-    const pages = await collect(pagesOf(STEPS, undefined));
+    const pages = await Array.fromAsync(pagesOf(STEPS, undefined));
     assert.deepEqual(
       pages.map(({ resources, checkpoint }) => [resources[0]?.id, checkpoint]),
       [
@@ -28,15 +27,15 @@ describe('a listing in steps', () => {
       ],
     );
     for (const [index, { checkpoint }] of pages.slice(0, -1).entries()) {
-      assert.deepEqual(await collect(pagesOf(STEPS, checkpoint)), pages.slice(index + 1));
+      assert.deepEqual(await Array.fromAsync(pagesOf(STEPS, checkpoint)), pages.slice(index + 1));
     }
   });
 
   it('resuming a listing of cloud resources with an unrecognized page token fails with the error "gone"', async () => {
-    await assert.rejects(collect(pagesOf(STEPS, 'b:')), { failure: 'gone' });
+    await assert.rejects(Array.fromAsync(pagesOf(STEPS, 'b:')), { failure: 'gone' });
   });
 
   it('a paginated listing of cloud resources returns a single empty page if there is no API to query', async () => {
-    assert.deepEqual(await collect(pagesOf([], undefined)), [{ resources: [] }]);
+    assert.deepEqual(await Array.fromAsync(pagesOf([], undefined)), [{ resources: [] }]);
   });
 });

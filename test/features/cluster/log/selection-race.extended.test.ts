@@ -35,8 +35,7 @@ it('a VM gets one address even if two nodes select different networks for it', a
     const vm = `vm-${round}`;
     await first.allocations.allocate(SCOPE, requestOf(other, { network: 'small' }));
     await second.store.barrier();
-    let end: () => void = () => undefined;
-    const over = new Promise<void>((resolve) => (end = resolve));
+    const { promise: over, resolve: end } = Promise.withResolvers<void>();
     silence = { end, over };
     await first.allocations.release(SCOPE, { network: 'small', owner: { vm_id: other, nic: '' } });
     const given = [await first.networkPicker.allocate(SCOPE, select, requestOf(vm))];

@@ -38,9 +38,7 @@ export async function start(t: TestContext, rows: object[] = [ROW], options = {}
   const enter = (...allocations: object[]) => admin.import({ allocations });
   if (rows.length > 0) await enter(...rows);
   const list = async (filter = {}) => {
-    const all = [];
-    for await (const allocation of admin.allocations.list(filter)) all.push(allocation);
-    return all;
+    return Array.fromAsync(admin.allocations.list(filter));
   };
   return { ...site, hv1, hv2, enter, list };
 }

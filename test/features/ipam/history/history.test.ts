@@ -19,12 +19,6 @@ const ended = (vm_id: string, ip: string, seconds: number, more: Partial<IpRelea
   return { type: 'ip_released', ...place, vm_id, ip, ...at(seconds), ...more };
 };
 
-async function all<T>(entries: AsyncIterable<T>): Promise<T[]> {
-  const found: T[] = [];
-  for await (const entry of entries) found.push(entry);
-  return found;
-}
-
 /** @param before events of a snapshot, which the history does not have */
 async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
   const store = new MemoryStore();
@@ -33,7 +27,7 @@ async function start(before: readonly PoolEvent[], ...events: PoolEvent[]) {
   for (const event of events) await store.commit([event]);
   pass(1_000_000);
   const tenures = async ({ at, ...requested }: { ip?: string; vmId?: string; at?: number }) =>
-    (await all(chronicle.tenures(SCOPE, { ...requested, at: at && { first: at, last: at } }))).map(
+    (await Array.fromAsync(chronicle.tenures(SCOPE, { ...requested, at: at && { first: at, last: at } }))).map(
       ({ vm_id, ip, from, until }) => [
         vm_id,
         ip,
@@ -55,8 +49,8 @@ describe('the searches of the history', () => {
     await store.commit([{ type: 'host_reported', name: 'hv1', networks: [], problems: [], ...at(3) }]);
     const { mock } = t.mock.method(store.history, 'search');
     const counts = async (entries: AsyncIterable<unknown>) => ({
-      shown: (await all(entries)).length,
-      read: (await all(store.history.search(mock.calls.at(-1).arguments[0]))).length,
+      shown: (await Array.fromAsync(entries)).length,
+      read: (await Array.fromAsync(store.history.search(mock.calls.at(-1).arguments[0]))).length,
     });
     assert.deepEqual(await counts(history.ended(SCOPE, { hostname: 'web' }, undefined)), { shown: 1, read: 1 });
     assert.deepEqual(await counts(history.ended(SCOPE, { mac }, undefined)), { shown: 1, read: 1 });
@@ -72,7 +66,7 @@ describe('history.tenures of allocations that are older than the history', () =>
     const { tenures, chronicle } = await start(old);
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, undefined]]);
     assert.deepEqual(await tenures({ ip: '172.16.0.20' }), [['b', '172.16.0.16', 2, undefined]]);
-    const [tenure] = await all(chronicle.tenures(SCOPE, { vmId: 'b' }));
+    const [tenure] = await Array.fromAsync(chronicle.tenures(SCOPE, { vmId: 'b' }));
     assert.deepEqual(tenure, {
       network: 'default',
       vrf: 'default',
@@ -94,7 +88,7 @@ describe('history.tenures of allocations that are older than the history', () =>
   it('the history shows the start time of a released allocation even if only the release was recorded', async () => {
     const { tenures, chronicle } = await start(old, ended('a', '172.16.0.9', 5, { allocated_at: NOW + 1000 }));
     assert.deepEqual(await tenures({ ip: '172.16.0.9' }), [['a', '172.16.0.9', 1, 5]]);
-    const [tenure] = await all(chronicle.tenures(SCOPE, { ip: '172.16.0.9' }));
+    const [tenure] = await Array.fromAsync(chronicle.tenures(SCOPE, { ip: '172.16.0.9' }));
     assert.deepEqual([tenure?.allocated_by, tenure?.released_by, tenure?.reason], [undefined, 'anna', 'released']);
   });
 
@@ -126,7 +120,7 @@ describe('history.tenures of allocations that are older than the history', () =>
       allocated('a', '172.16.0.9', 1, { hostname: 'web' }),
       ended('a', '172.16.0.9', 5),
     );
-    const [tenure] = await all(chronicle.tenures(SCOPE, { vmId: 'a' }));
+    const [tenure] = await Array.fromAsync(chronicle.tenures(SCOPE, { vmId: 'a' }));
     assert.deepEqual([tenure?.hostname, tenure?.from, tenure?.until], ['web', NOW + 1000, NOW + 5000]);
   });
 });
@@ -153,7 +147,7 @@ describe('history.tenures of leases', () => {
       const { tenures, chronicle } = await start([lease], ...known);
       for (const requested of [{ ip: '172.16.0.9' }, { vmId: 'a' }]) {
         assert.deepEqual(await tenures(requested), [['a', '172.16.0.9', 1, 61]]);
-        const [tenure] = await all(chronicle.tenures(SCOPE, requested));
+        const [tenure] = await Array.fromAsync(chronicle.tenures(SCOPE, requested));
         assert.deepEqual([tenure?.reason, tenure?.released_by], ['expired', undefined]);
       }
       assert.deepEqual(await tenures({ ip: '172.16.0.10' }), []);

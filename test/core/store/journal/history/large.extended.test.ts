@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { type FileHandle, open, writeFile } from 'node:fs/promises';
 import { describe, it, type TestContext } from 'node:test';
-import type { Recorded } from '../../../../../src/core/store/history.ts';
 import { event, found } from '../../history.conformance.ts';
 import { Place } from '../place.ts';
 import { ipOf } from '../segments.ts';
@@ -102,8 +101,7 @@ describe('history: a large file', () => {
       if (searching) setImmediate(tick);
     };
     tick();
-    const all: Recorded[] = [];
-    for await (const recorded of past.search({})) all.push(recorded);
+    await Array.fromAsync(past.search({}));
     searching = false;
     assert.ok(turns >= COUNT / 256, `${turns} turns of the event loop`);
   });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { AWS } from '../../../../../src/features/clouds/provider/aws/type.ts';
 import { describeProvider } from '../provider.conformance.ts';
-import { collect, never, pagesOf, resourcesOf } from '../reading.ts';
+import { never, pagesOf, resourcesOf } from '../reading.ts';
 import { HOME, KEY, QUEUE, ROLE, SESSION_TOKEN } from './fake.ts';
 import { EVERYTHING, IRELAND, openFake, providerOfFake, seededFake, SHOP } from './site.ts';
 
@@ -126,13 +126,13 @@ describe('accounts of AWS', () => {
 
   it('by default, the AWS provider reads the account of its credentials', async (t) => {
     const { provider } = await providerOfFake(t);
-    assert.deepEqual(await collect(provider.accounts(never())), [{ key: `aws:${HOME}`, regions }]);
+    assert.deepEqual(await Array.fromAsync(provider.accounts(never())), [{ key: `aws:${HOME}`, regions }]);
     assert.equal(await provider.validate(never()), `arn:aws:iam::${HOME}:user/ippool`);
   });
 
   it('AWS discovery lists the active accounts of an AWS organization, each with its enabled regions', async (t) => {
     const { provider } = await providerOfFake(t, EVERYTHING);
-    assert.deepEqual(await collect(provider.accounts(never())), [
+    assert.deepEqual(await Array.fromAsync(provider.accounts(never())), [
       { key: `aws:${HOME}`, name: 'home', regions },
       { key: `aws:${SHOP}`, name: 'shop', regions: ['ap-east-1', ...regions] },
     ]);
@@ -140,13 +140,15 @@ describe('accounts of AWS', () => {
 
   it('listing AWS accounts needs no call if the settings name them and their regions', async (t) => {
     const { provider, calls } = await providerOfFake(t, { accounts: SHOP, regions: 'eu-west-1, eu-west-1', ...ROLE });
-    assert.deepEqual(await collect(provider.accounts(never())), [{ key: `aws:${SHOP}`, regions: ['eu-west-1'] }]);
+    assert.deepEqual(await Array.fromAsync(provider.accounts(never())), [
+      { key: `aws:${SHOP}`, regions: ['eu-west-1'] },
+    ]);
     assert.deepEqual(calls, []);
   });
 
   it('if AWS refuses to let ippool assume the IAM role in one account, discovery still lists that account and the other accounts', async (t) => {
     const { provider } = await providerOfFake(t, { ...ROLE, accounts: `${SHOP},${HOME}`, external_id: 'wrong' });
-    assert.deepEqual(await collect(provider.accounts(never())), [
+    assert.deepEqual(await Array.fromAsync(provider.accounts(never())), [
       { key: `aws:${SHOP}`, regions: ['ap-east-1', 'eu-west-1', 'me-south-1', 'us-east-1'] },
       { key: `aws:${HOME}`, regions },
     ]);

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { clientsOf } from '../clients.ts';
 import { setEnvironment, without } from '../environment.ts';
-import { collect, never } from '../reading.ts';
+import { never } from '../reading.ts';
 import { creationIn } from '../writing.ts';
 import { SUBSCRIPTION, TOKEN } from './fake.ts';
 import { providerOfFake } from './site.ts';
@@ -46,8 +46,11 @@ function withoutDefaults(all: readonly object[]): unknown {
 describe("the fake of Azure, for Microsoft's client", () => {
   it("Microsoft's Azure SDK can list all virtual networks and interfaces from the tests' fake Azure server", async (t) => {
     const { client, fake } = await open(t);
-    assert.deepEqual(withoutDefaults(await collect(client.virtualNetworks.listAll())), flatten(fake.networks));
-    assert.deepEqual(withoutDefaults(await collect(client.networkInterfaces.listAll())), flatten(fake.interfaces));
+    assert.deepEqual(withoutDefaults(await Array.fromAsync(client.virtualNetworks.listAll())), flatten(fake.networks));
+    assert.deepEqual(
+      withoutDefaults(await Array.fromAsync(client.networkInterfaces.listAll())),
+      flatten(fake.interfaces),
+    );
   });
 
   it("Microsoft's client can create and delete a subnet in the fake Azure, and gets the errors of failed operations", async (t) => {

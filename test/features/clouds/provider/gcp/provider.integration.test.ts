@@ -6,7 +6,7 @@ import { parse } from 'yaml';
 import type { Resource } from '../../../../../src/features/observed/resource.ts';
 import { GCP } from '../../../../../src/features/clouds/provider/gcp/type.ts';
 import { describeProvider } from '../provider.conformance.ts';
-import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
+import { type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
 import { LINK } from './fake-wire.ts';
 import { TOKEN } from './fake.ts';
 import { EVERYTHING, openFake, providerOfFake, seededFake } from './site.ts';
@@ -162,7 +162,7 @@ describe('projects of Google Cloud', () => {
   it('Google Cloud discovery lists all regions for every project, even if the first configured project has been deleted', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'deleted,shop' });
     const regions = ['', 'europe-west1', 'us-east1'];
-    assert.deepEqual(await collect(provider.accounts(never())), [
+    assert.deepEqual(await Array.fromAsync(provider.accounts(never())), [
       { key: 'gcp:deleted', name: 'deleted', regions },
       { key: 'gcp:shop', name: 'shop', regions },
     ]);
@@ -171,7 +171,7 @@ describe('projects of Google Cloud', () => {
 
   it('Google Cloud discovery uses the configured regions, and fails with "denied" for a region that does not exist', async (t) => {
     const { provider } = await providerOfFake(t, { projects: 'shop', regions: 'mars-north1' });
-    assert.deepEqual((await collect(provider.accounts(never())))[0]?.regions, ['', 'mars-north1']);
+    assert.deepEqual((await Array.fromAsync(provider.accounts(never())))[0]?.regions, ['', 'mars-north1']);
     await assert.rejects(pagesOf(provider, 'address', { ...SHOP, region: 'mars-north1' }), { failure: 'denied' });
   });
 });

@@ -5,7 +5,7 @@ import type { Provider } from '../../../../../src/features/clouds/provider/provi
 import { missingChroot } from '../../../../support/programs/chroot.ts';
 import { type TestContext, testContext } from '../context.ts';
 import { describeProvider } from '../provider.conformance.ts';
-import { collect, type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
+import { type Located, never, pagesOf, readSite, resourcesOf } from '../reading.ts';
 import { OpenStack, PASSWORD } from './openstack.ts';
 import { type Proxy, startProxy } from './proxy.ts';
 import { seed, type Seeded } from './seed.ts';
@@ -61,7 +61,7 @@ describe('Neutron and Keystone of Debian', { skip: missingChroot('openstack') },
 
   it('with only the reader role, OpenStack discovery marks the network list as incomplete for projects that the user does not belong to', async () => {
     const provider = NEUTRON.create({}, as('reader', 'shop'));
-    const accounts = await collect(provider.accounts(never()));
+    const accounts = await Array.fromAsync(provider.accounts(never()));
     assert.deepEqual(
       new Map(accounts.map(({ key, name }) => [key, name])),
       new Map([

@@ -3,7 +3,6 @@ import { it } from 'node:test';
 import type { Neutron, NeutronFilter } from '../../../../../src/features/clouds/provider/neutron/neutron.ts';
 import { addressSteps } from '../../../../../src/features/clouds/provider/neutron/steps.ts';
 import { pagesOf } from '../../../../../src/features/clouds/provider/steps.ts';
-import { collect } from '../reading.ts';
 
 const port = (last: number, project_id: string, more = {}) => ({
   id: `port-${last}`,
@@ -43,7 +42,7 @@ it('when OpenStack projects share a network, discovery lists each address of tha
     hasRouters: () => true,
   };
   const steps = addressSteps(neutron as unknown as Neutron, 'infra', () => Promise.resolve(['infra', 'shop']));
-  const pages = await collect(pagesOf(steps, undefined));
+  const pages = await Array.fromAsync(pagesOf(steps, undefined));
   assert.deepEqual(
     pages.flatMap(({ resources }) => resources.map(({ ip }) => ip)).sort(),
     [1, 3, 4, 5, 7].map((last) => `10.0.0.${last}`),

@@ -64,8 +64,7 @@ export async function checkFreeSpace({ app, model }: Sequence): Promise<void> {
 /** As {@link checkFreeSpace}, for the figures that are too expensive to ask for after each step. */
 export async function checkReports({ app, model }: Sequence): Promise<void> {
   const metrics = await app.addressCounts.count(SCOPE);
-  const report = [];
-  for await (const row of app.reports.utilization(SCOPE)) report.push(row);
+  const report = await Array.fromAsync(app.reports.utilization(SCOPE));
   for (const network of model.networks) {
     const { id } = network;
     const free = model.free(network);
