@@ -8,7 +8,7 @@ export interface ClientTls extends ConnectionOptions {
   readonly trustRemedy?: string;
 }
 
-type Fault = 'untrusted' | 'name' | 'dates' | 'plain' | 'client_files' | 'client_refused';
+type Fault = 'untrusted' | 'name' | 'dates' | 'plain' | 'weak' | 'client_weak' | 'client_files' | 'client_refused';
 type HandshakeError = NodeJS.ErrnoException & { readonly cert?: PeerCertificate };
 
 /** A failed handshake. The message names the file or the name that is wrong, and the remedy. */
@@ -31,15 +31,24 @@ const FAULTS: readonly (readonly [Fault, RegExp])[] = [
   ['dates', /^CERT_(?:HAS_EXPIRED|NOT_YET_VALID)$/],
   ['untrusted', /^(?:UNABLE_TO_|CERT_|INVALID_(?:CA|PURPOSE)$|PATH_LENGTH_)|SELF_SIGNED_CERT/],
   ['client_refused', /^ERR_SSL_.*_ALERT_.*(?:CERTIFICATE|UNKNOWN_CA)/],
+  ['client_weak', /^ERR_SSL_(?:EE|CA)_\w+_TOO_(?:SMALL|WEAK)$/],
   ['client_files', /^ERR_OSSL_/],
 ];
 
+const TOO_WEAK = 'has a key or a signature that is too weak';
+const STRENGTHEN = 'replace it, using SHA-256 and an EC key or an RSA key of at least 2048 bits';
+
 /** @returns a {@link TlsError}, or the same error if TLS is not its cause */
 export function explainTls(error: HandshakeError, url: URL, tls: ClientTls): Error {
-  const { code = '', message } = error;
-  const isPlain = /wrong version number|packet length too long/.test(message);
-  const fault = isPlain ? 'plain' : FAULTS.find(([, codes]) => codes.test(code))?.[0];
+  const fault = faultOf(error);
   return fault === undefined ? error : new TlsError(fault, ...messageOf(fault, error, url, tls));
+}
+
+function faultOf({ code = '', message }: HandshakeError): Fault | undefined {
+  if (/wrong version number|packet length too long/.test(message)) return 'plain';
+  // Node has no code of its own for these results of a verification.
+  if (code === 'UNSPECIFIED' && message.includes('too weak')) return 'weak';
+  return FAULTS.find(([, codes]) => codes.test(code))?.[0];
 }
 
 function messageOf(
@@ -73,6 +82,10 @@ function messageOf(
     }
     case 'plain':
       return [`${host} does not use TLS`, 'check the port, or write http:// instead of https://'];
+    case 'weak':
+      return [`the certificate of ${hostname}, or its CA, ${TOO_WEAK}`, STRENGTHEN];
+    case 'client_weak':
+      return [`${files.cert ?? 'the client certificate'} ${TOO_WEAK}`, STRENGTHEN];
     case 'client_refused':
       return files.cert === undefined
         ? [`${hostname} requires a client certificate`, 'provide one, with its key']

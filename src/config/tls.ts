@@ -47,7 +47,7 @@ export function checkAuthorities(ca: Buffer, setting: string): void {
   read(setting, 'must contain CA certificates in PEM format', () => new X509Certificate(ca));
 }
 
-/** Checks that a certificate and a key belong together. @throws PoolError `usage` that names one of the settings */
+/** Checks that a certificate and a key belong together, and that TLS accepts them. @throws PoolError `usage` that names one of the settings */
 export function checkedPair(
   { cert, key }: { readonly cert: Buffer; readonly key: Buffer },
   certSetting: string,
@@ -57,8 +57,21 @@ export function checkedPair(
   const secret = read(keySetting, 'must contain a key in PEM format, without a passphrase', () =>
     createPrivateKey(key),
   );
-  if (own.checkPrivateKey(secret)) return own;
-  throw refused(keySetting, `does not match --${certSetting}: use the key of that certificate`);
+  if (!own.checkPrivateKey(secret)) {
+    throw refused(keySetting, `does not match --${certSetting}: use the key of that certificate`);
+  }
+
+  try {
+    // The module is loaded only here, so that a process without TLS uses less memory.
+    process.getBuiltinModule('node:tls').createSecureContext({ cert, key });
+  } catch (cause) {
+    const { code = '', message } = cause as NodeJS.ErrnoException;
+    const rule = /_TOO_(?:SMALL|WEAK)$/.test(code)
+      ? 'has a key or a signature that is too weak: replace it, using SHA-256 and an EC key or an RSA key of at least 2048 bits'
+      : `cannot be used for TLS (${message})`;
+    throw refused(certSetting, rule, cause);
+  }
+  return own;
 }
 
 function read<T>(name: string, rule: string, parse: () => T): T {

@@ -8,6 +8,7 @@ import { dir, fileWith, refusal } from './scratch.ts';
 
 const [a, b] = ['a', 'b'].map((name) => makeCertificates(join(dir, name)));
 if (!a || !b) throw new Error('unreachable');
+const weak = makeCertificates(join(dir, 'weak'), { rsaBits: 1024 });
 const pair = { 'tls-cert': a.cert, 'tls-key': a.key };
 
 describe('the certificate of the server', () => {
@@ -32,6 +33,7 @@ describe('the certificate of the server', () => {
     [{ 'tls-key': a.key }, /--tls-cert is missing/],
     [{ 'tls-client-ca': a.ca }, /--tls-cert is missing/],
     [{ ...pair, 'tls-key': b.key }, /--tls-key does not match --tls-cert/],
+    [{ 'tls-cert': weak.cert, 'tls-key': weak.key }, /--tls-cert has a key or a signature that is too weak/],
     [{ ...pair, 'tls-cert': 'nowhere' }, /--tls-cert "nowhere" must be a readable file/],
     [{ ...pair, 'tls-client-ca': a.key }, /--tls-client-ca must contain CA certificates/],
     [{ ...pair, socket: '/run/ippool.sock' }, /--tls-cert has no effect on a Unix socket/],

@@ -11,14 +11,19 @@ export interface Certificates {
 /** A CA and a certificate that it signed for 127.0.0.1 and localhost, made by openssl. Valid for one day by default. */
 export function makeCertificates(
   folder: string,
-  { names: subjects = 'IP:127.0.0.1,DNS:localhost', days = 1 }: { names?: string; days?: number } = {},
+  {
+    names: subjects = 'IP:127.0.0.1,DNS:localhost',
+    days = 1,
+    rsaBits,
+  }: { names?: string; days?: number; rsaBits?: number } = {},
 ): Certificates {
   mkdirSync(folder, { recursive: true });
   const at = (name: string) => join(folder, name);
   const openssl = (...args: string[]) => execFileSync('openssl', args, { stdio: 'pipe' });
   const curve = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
   openssl('req', '-x509', ...curve, '-days', '1', '-subj', '/CN=ca', '-keyout', at('ca.key'), '-out', at('ca.pem'));
-  openssl('req', ...curve, '-subj', '/CN=ippool', '-keyout', at('key.pem'), '-out', at('request.pem'));
+  const ownKey = rsaBits === undefined ? curve : ['-newkey', `rsa:${rsaBits}`, '-nodes'];
+  openssl('req', ...ownKey, '-subj', '/CN=ippool', '-keyout', at('key.pem'), '-out', at('request.pem'));
   const names = `subjectAltName=${subjects}\nextendedKeyUsage=serverAuth,clientAuth\n`;
   writeFileSync(at('names'), names);
   const signer = ['-CA', at('ca.pem'), '-CAkey', at('ca.key'), '-CAcreateserial', '-days', String(days)];
