@@ -8,10 +8,10 @@ const MANIFEST = /^(node_modules\/(@[^/]+\/)?[^/]+\/)+package\.json$/;
 /** Asserts that an installation of ippool has the production packages of the lock file, in their versions, and no others. */
 export function assertLockedDependencies(folder: string): void {
   const { packages } = JSON.parse(readFileSync(join(SOURCE, 'package-lock.json'), 'utf8')) as {
-    packages: Record<string, { version: string; dev?: boolean }>;
+    packages: Record<string, { version: string; dev?: boolean; devOptional?: boolean }>;
   };
   const locked = Object.entries(packages)
-    .filter(([path, { dev }]) => path !== '' && dev !== true)
+    .filter(([path, { dev, devOptional }]) => path !== '' && !dev && !devOptional)
     .map(([path, { version }]) => `${path} ${version}`);
   const installed = readdirSync(folder, { recursive: true, encoding: 'utf8' })
     .filter((path) => MANIFEST.test(path))
