@@ -127,7 +127,7 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     const { hook, start } = await makeSite(t);
     const ip = await start('hv1', 'web');
     const { stderr } = await hook('hv2', 'migrate-begin web');
-    const [, IPPOOL_HYPERVISOR, line] = /IPPOOL_HYPERVISOR=(\S+) vm-hook\.sh (.*?)\. /.exec(stderr);
+    const [, IPPOOL_HYPERVISOR, line] = /IPPOOL_HYPERVISOR=(\S+) vm-hook\.sh (.*?) there, /.exec(stderr);
 
     assert.equal((await hook('hv1', line, { IPPOOL_HYPERVISOR })).code, 0);
     assert.equal(ipIn((await hook('hv2', 'migrate-begin web')).stdout), ip);
