@@ -89,6 +89,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly identify?: HttpOptions['identify'];
   readonly limits?: HttpOptions['limits'];
   readonly templates?: HttpOptions['templates'];
+  readonly tls?: HttpOptions['tls'];
 }
 
 export interface LogLine {
@@ -161,6 +162,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     identify,
     limits,
     templates,
+    tls,
     ...request
   } = options;
   const clock = { now: NOW, elapsed: 0 };
@@ -254,6 +256,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     identify: identify ?? byToken({ tokens, now }),
     limits,
     templates,
+    tls,
     consoleFiles,
     requests,
     metrics: new Metrics({

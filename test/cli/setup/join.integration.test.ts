@@ -193,10 +193,12 @@ describe('joining', () => {
 
   it("if the server has many addresses, a new hypervisor's join secret lists the address in that hypervisor's network first", async (t) => {
     const others = Array.from({ length: 9 }, (_, index) => `IP:172.${17 + index}.0.1`);
-    const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:172.16.0.11'].join();
-    const { secret } = await start(t, makeCertificates(folderFor(t), { names }));
-    const hosts = secret.nodes.flat().map((url) => new URL(url).hostname);
-    assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '172.16.0.11', 'hv1']);
+    const names = ['DNS:hv1', 'IP:127.0.0.1', ...others, 'IP:10.9.0.6'].join();
+    const cert = readFileSync(makeCertificates(folderFor(t), { names }).cert);
+    const { admin } = await startLan(t, { tls: { current: { cert } } });
+    const { nodes } = parseJoinSecret((await admin.hosts.add('hv2', { networks: ['lan'] })).secret);
+    const hosts = nodes.flat().map((url) => new URL(url).hostname);
+    assert.deepEqual([hosts.length, ...hosts.slice(0, 2)], [8, '10.9.0.6', 'hv1']);
   });
 
   it('a hypervisor can join a server of the previous release', { skip: missingProgram(previousRelease) }, async (t) => {
