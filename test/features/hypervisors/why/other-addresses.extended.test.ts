@@ -194,8 +194,9 @@ describe('a guest that does not answer', () => {
     const { hv1, tell, checkAfter } = await startSilent(t);
     await tell(SILENT);
     const report = { bindings: [{ networks: ['office'] }], reports_guests: true };
-    assert.equal(await checkAfter(60, () => hv1.report({ ...report, inventory: [] })), 'exit 0');
-    assert.match(await checkAfter(0, () => hv1.report(report)), /^warning guest_silent/);
+    assert.match(await checkAfter(60, () => hv1.report(report)), /^warning guest_silent/);
+    assert.equal(await checkAfter(0, () => hv1.report({ ...report, inventory: [] })), 'exit 0');
+    assert.equal(await checkAfter(60, () => hv1.report(report)), 'exit 0', 'an omitted inventory is unchanged');
   });
 
   it('a guest that has never answered stays a note, whose advice finds its real address', async (t) => {
