@@ -30,8 +30,9 @@ describe('the workflows', () => {
   it('the CI workflows and the Docker image use the Node.js version that package.json requires', () => {
     const required = `node:${oldestNode()}-bookworm`;
     assert.equal(/^ARG BASE=(.*)$/m.exec(read('Dockerfile'))?.[1], `${required}-slim`);
-    for (const job of [...Object.values(test), release.package, jobsOf('site').build])
+    for (const job of [...Object.values(test), release.package, jobsOf('site').build]) {
       assert.equal(imageOf(job), required);
+    }
   });
 
   it('the CI workflows measure the coverage once a week', () => {

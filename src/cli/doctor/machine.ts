@@ -31,8 +31,9 @@ export function checkVersions(oldest: string, node: string, kernel: string): Dia
 }
 
 function checkNode(oldest: string, node: string): Diagnosis {
-  if (isBefore(node.slice(1), oldest))
+  if (isBefore(node.slice(1), oldest)) {
     return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);
+  }
   return ok('Node.js', node);
 }
 
