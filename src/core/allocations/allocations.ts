@@ -348,7 +348,7 @@ export class Allocations {
 
   #selected(scope: Scope, id: string, also: readonly string[]): VmSelection {
     const first = this.#byId(scope, id);
-    const others = [...new Set(also)].filter((other) => other !== id).map((other) => this.#byId(scope, other));
+    const others = also.map((other) => this.#byId(scope, other));
     return vmSelectionOf(first, others);
   }
 

@@ -42,6 +42,13 @@ describe('a change of an allocation that also names others of its VM', () => {
     assert.deepEqual(await addressesIn(site), ['10.1.0.6', '10.1.0.7']);
   });
 
+  it('counts two spellings of an ID as one allocation', async (t) => {
+    const { site, allocations, id, also } = await start(t);
+    const padded = [id, ...also].map((each) => each.replace('-', '-0'));
+    await allocations.release(id, { also: [...also, ...padded] });
+    assert.deepEqual(await addressesIn(site), ['10.1.0.6', '10.1.0.7']);
+  });
+
   it('changes nothing if it is refused for one of them', async (t) => {
     const { allocations, all, before, id, also, idAt } = await start(t);
     const foreign = { also: [...also, idAt('10.1.0.7')] };
