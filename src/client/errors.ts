@@ -49,9 +49,12 @@ export function isLostAnswer(error: unknown): boolean {
   return error instanceof ApiError && error.code === 'unknown' && error.status >= 500;
 }
 
-/** Whether the service has judged a request and refused it. After any other error, an earlier attempt may have succeeded. */
+/**
+ * Whether the service has judged a request and refused it. After any other error, an earlier attempt may have succeeded. That includes a
+ * proxy's own errors, such as the 404 with which some report that the service has gone.
+ */
 export function isRefusal(error: unknown): boolean {
-  return error instanceof ApiError && error.status < 500 && error.status !== 429;
+  return error instanceof ApiError && error.code !== 'unknown' && error.status < 500 && error.status !== 429;
 }
 
 /** Whether a change may have been made although it has failed. A database that does not answer may have stored it too. */

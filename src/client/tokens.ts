@@ -70,10 +70,14 @@ async function withOwnSecret(
   try {
     return await send({ isRepeatable: true });
   } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 401) throw error;
+    if (!isUnauthorized(error)) throw error;
     return send({ isRepeatable: true, headers: { Authorization: `Bearer ${secret}` } }).catch((second: unknown) => {
-      if (isRefusal(second)) throw error;
+      if (isRefusal(second) || isUnauthorized(second)) throw error;
       throw new Unreachable(transport.server, second instanceof Unreachable ? second.cause : second, true);
     });
   }
+}
+
+function isUnauthorized(error: unknown): boolean {
+  return error instanceof ApiError && error.status === 401;
 }

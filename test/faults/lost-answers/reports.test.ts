@@ -22,12 +22,17 @@ async function runCutOff(t: TestContext, site: CommandSite, line: string, loss: 
   return result;
 }
 
-/** Starts a front for a site. Its nth change is `done`, is done but `lost`, is `hidden` behind a proxy's 503, or is refused with a status. */
+/**
+ * Starts a front for a site. Its nth change is `done`, is done but `lost`, is `hidden` behind a proxy's 503, is `unrouted` by a proxy whose
+ * backend has gone, is `guarded` by a proxy's own login, or is refused with a status.
+ */
 async function frontOf(t: TestContext, { app, url }: CommandSite, fates: readonly (string | number)[]) {
   let changes = 0;
   const server = createServer((request, response) => {
     const fate = request.method === 'GET' ? 'done' : (fates[changes++] ?? 'done');
     if (fate === 'done') return void app.handler(request, response);
+    if (fate === 'guarded') return void response.writeHead(401).end('Authorization Required');
+    if (fate === 'unrouted') return void response.writeHead(404).end('404 page not found');
     if (typeof fate === 'number') {
       const body = { error: 'Not now', code: fate === 429 ? 'rate_limited' : 'not_ready', status: fate, details: {} };
       return void response.writeHead(fate, { 'content-type': 'application/json' }).end(JSON.stringify(body));
@@ -47,13 +52,27 @@ async function frontOf(t: TestContext, { app, url }: CommandSite, fates: readonl
 }
 
 describe("token rotate of the caller's own token", () => {
-  for (const fates of [['lost', 429], ['lost', 'done', 429], ['lost', 'done', 503], ['hidden']]) {
+  for (const fates of [
+    ['lost', 429],
+    ['lost', 'done', 429],
+    ['lost', 'done', 503],
+    ['hidden'],
+    ['lost', 'unrouted'],
+    ['lost', 'done', 'unrouted'],
+  ]) {
     it(`prints the secret that works if its requests are: ${fates.join(', ')}`, async (t) => {
       const site = await siteFor(t, {});
       const { stdout } = await site.run('token rotate root -q', await frontOf(t, site, fates));
       assert.equal((await new Client({ server: site.url, token: stdout.trim() }).tokens.list()).length, 2);
     });
   }
+
+  it('prints no secret if a proxy lets no request pass', async (t) => {
+    const site = await siteFor(t, {});
+    const { stdout, stderr } = await site.run('token rotate root -q', await frontOf(t, site, ['guarded', 'guarded']));
+    assert.equal(stdout, '');
+    assert.match(stderr, /Authorization Required/);
+  });
 
   it('prints no secret if the token is refused', async (t) => {
     const site = await siteFor(t, { given: ['token revoke root'] });
