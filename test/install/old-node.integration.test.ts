@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { cached } from '../support/programs/cache.ts';
@@ -31,3 +33,15 @@ for (const [major, bin] of Object.entries(BINS)) {
     }
   });
 }
+
+describe('the library on Node 24', { skip: missingProgram(BINS[24]) }, () => {
+  it('refuses to open a pool, and leaves its folder alone', async () => {
+    const data = join(tmpdir(), `ippool-old-node-${process.pid}`);
+    const program = `import { open } from 'ippool';
+      await open({ data: process.argv[1] }).catch(({ code, message }) => console.log(code, message));`;
+    const run = spawnRun(join(BINS[24](), 'node'), ['--input-type=module', '--eval', program, data], { cwd: SOURCE });
+    assert.equal((await run.exited).code, 0, run.stderr());
+    assert.match(run.stdout(), /^usage ippool needs Node.js 26 or later, but this program runs on 24\./);
+    assert.equal(existsSync(data), false);
+  });
+});
