@@ -98,9 +98,10 @@ export class Allocations {
     };
 
     try {
-      const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) =>
-        decidePart(this.#core, part, undefined, origin),
-      );
+      const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) => ({
+        ...decidePart(this.#core, part, undefined, origin),
+        takesOver: request.takesOver,
+      }));
 
       // A caller with a join secret must not learn the address of another host's VM. This is checked here, because the policies do not run
       // for a request that changes nothing.
@@ -190,7 +191,7 @@ export class Allocations {
       yield PART;
     }
     const result = all.flatMap((part) => results.get(part) ?? []);
-    return { events, confirmed: result, result };
+    return { events, confirmed: result, takesOver: parts.every(({ request }) => request.takesOver), result };
   }
 
   /**

@@ -35,6 +35,8 @@ export interface Decision<T> {
   readonly assurances?: Assurances | undefined;
   /** Set if the caller has chosen the addresses that change their host, so that no others follow; see ../scope/vm-host.ts. */
   readonly movesPartOfVm?: boolean | undefined;
+  /** Set if the caller has said that its VM is the one that another host has started, and no namesake. */
+  readonly takesOver?: boolean | undefined;
   readonly result: T;
 }
 

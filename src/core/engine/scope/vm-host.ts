@@ -3,13 +3,13 @@ import type { LocatedAllocation } from '../../pool/allocation/located-allocation
 import type { AllocationSpec } from '../../pool/decide/allocate.ts';
 import { hostChange, isOnHost, placedOn } from '../../pool/decide/host.ts';
 import { decideUpdate, merge } from '../../pool/decide/update.ts';
-import type { IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
+import type { IpAllocated, IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Decision } from '../commit/decision.ts';
 import { type LockKey, ownerLockKey } from '../commit/inflight.ts';
 import type { CoreState } from '../state.ts';
 import type { Scope } from './scope.ts';
-import { addressesWithId, isVmOnHost, placeOfVm, vmsAmong } from './vm-identity.ts';
+import { addressesWithId, isVmOnHost, type OneVm, placeOfVm, vmsAmong } from './vm-identity.ts';
 
 type HostedSpec = Pick<AllocationSpec, 'owner' | 'attributes' | 'report'>;
 
@@ -45,25 +45,28 @@ export function withVmHost<Spec extends HostedSpec>(
 
 /**
  * Returns a decision in which the other addresses of a VM follow each fixed address that changes its host, or begins or ends a migration.
- * A floating address follows only if it names a host. The routes of agents, and the repairs after a loss, say where each address is.
+ * In a take-over, they follow a new address too. A floating address follows only if it names a host. The routes of agents, and the repairs
+ * after a loss, say where each address is.
  */
 export function withWholeVms<T>(state: CoreState, scope: Scope, decision: Decision<T>, origin: Origin): Decision<T> {
-  const { events, assurances, movesPartOfVm } = decision;
-  if (assurances || movesPartOfVm || !events.some(isHostChange)) return decision;
+  const { events, assurances, movesPartOfVm, takesOver } = decision;
+  if (assurances || movesPartOfVm) return decision;
+  const leaders = [...events.filter(isHostChange), ...(takesOver ? events.filter(isPlacedAllocation) : [])];
+  if (leaders.length === 0) return decision;
 
-  const { realms, visibility } = state;
+  const { visibility } = state;
   const changed = new Set(events.map(changedAddressOf));
   const moved = new Set<string>();
   const followers: PoolEvent[] = [];
 
-  for (const event of events.filter(isHostChange)) {
-    const key = changedAddressOf(event);
-    if (moved.has(key)) continue;
+  for (const event of leaders) {
+    if (moved.has(changedAddressOf(event))) continue;
+    const vm = vmOf(state, scope, event, origin.at);
+    if (vm.some((located) => moved.has(addressKeyOf(located)))) continue; // several new addresses
 
-    const vms = vmsAmong(realms, addressesWithId(state, scope, event.vm_id, origin.at));
-    const vm = vms.find((each) => each.some((located) => addressKeyOf(located) === key)) ?? [];
     // An address without a host may be a namesake's, so it takes nothing from a guest that runs.
-    if (event.before?.host === null && vm.some((located) => runsBeside(located, event.host))) continue;
+    const mayBeNamesake = !takesOver && event.type === 'ip_updated' && event.before?.host === null;
+    if (mayBeNamesake && vm.some((located) => runsBeside(located, event.host))) continue;
 
     const place = { host: event.host, migrating_to: event.migrating_to ?? null };
     for (const located of vm) {
@@ -92,6 +95,24 @@ export function lockKeysOfVms({ pool }: CoreState, requests: readonly Pick<Hoste
 function isHostChange(event: PoolEvent): event is IpUpdated {
   if (event.type !== 'ip_updated' || event.vm_id === '' || event.floating || event.host === undefined) return false;
   return event.before?.host !== undefined || event.before?.migrating_to !== undefined;
+}
+
+function isPlacedAllocation(event: PoolEvent): event is IpAllocated {
+  return event.type === 'ip_allocated' && event.vm_id !== '' && !event.floating && event.host !== undefined;
+}
+
+/** Returns the VM of an event's address. A new address belongs to the VM in its realm, if there is only one. */
+function vmOf(state: CoreState, scope: Scope, event: IpAllocated | IpUpdated, at: number): OneVm {
+  const { pool, realms } = state;
+  const vms = vmsAmong(realms, addressesWithId(state, scope, event.vm_id, at));
+  if (event.type === 'ip_updated') {
+    const key = changedAddressOf(event);
+    return vms.find((each) => each.some((located) => addressKeyOf(located) === key)) ?? [];
+  }
+
+  const network = pool.find(event.network);
+  const [vm = [], another] = vms.filter((each) => network && realms.of(each).includes(realms.keyOf(network)));
+  return another ? [] : vm;
 }
 
 /** Whether a host other than this one has started an address's VM, and has not stopped it. */

@@ -169,6 +169,24 @@ describe('the host of a VM', () => {
     assert.deepEqual(await ips('?vm_id=web&host=hv1'), [running.body.ip]);
   });
 
+  for (const [what, network] of [
+    ['an address that has no host', 'storage'],
+    ['a new address', 'default'],
+  ]) {
+    for (const fields of [{ network }, { networks: [network] }]) {
+      it(`a take-over with ${what} in ${Object.keys(fields).join()} moves the whole VM`, async () => {
+        const { allocate, post, ips } = await start();
+        await allocate({ network: 'storage' });
+        await allocate({ network: 'other', host: 'hv3' });
+        await post('/ip/allocate', { vm_id: 'web', network: 'lan', host: 'hv1' });
+
+        assert.ok((await post('/ip/allocate', { vm_id: 'web', ...fields, host: 'hv2', take_over: true })).ok);
+        assert.deepEqual(await ips('?vm_id=web&host=hv2'), await ips('?vm_id=web&vrf=default'));
+        assert.equal((await ips('?vm_id=web&host=hv3')).length, 1);
+      });
+    }
+  }
+
   it('a request for a floating address does not move its VM', async () => {
     const { allocate, places } = await start();
     for (const fields of [{ host: 'hv1' }, { ...VIP, host: 'hv1' }, { ...VIP, host: 'hv2' }]) await allocate(fields);
