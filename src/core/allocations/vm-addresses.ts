@@ -13,7 +13,7 @@ import { notFoundError, type ReleaseConditions } from './allocations.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Scope } from '../engine/scope/scope.ts';
-import { addressesWithId, hostedAddressesOf, type OneVm, placeOfVm } from '../engine/scope/vm-identity.ts';
+import { addressesWithId, hostedAddressesOf, type OneVm, placeOfVm, vmsAmong } from '../engine/scope/vm-identity.ts';
 import type { Core } from '../engine/core.ts';
 import type { Forwarding } from './forwarding.ts';
 import { chooseVm, hasIp } from './vm-choice.ts';
@@ -118,8 +118,20 @@ export class VmAddresses {
       mayBeRetry = false;
       return commit();
     });
-    if (refusal) throw refusal;
+    if (refusal) throw this.#withNamesake(scope, release, refusal);
     return freed;
+  }
+
+  /** A host may mean a VM that has left it, or a namesake that no host has started yet. The refusal says how to release the latter. */
+  #withNamesake(scope: Scope, { vmId, vrf, ip, only }: VmRelease, refusal: PoolError): PoolError {
+    if ((ip ?? only) !== undefined) return refusal;
+    const vms = vmsAmong(this.#core.realms, this.releasable(scope, vmId, vrf));
+    const [namesake] = vms.find((vm) => hostedAddressesOf(vm).length === 0) ?? [];
+    if (!namesake) return refusal;
+
+    const address = namesake.network.ipAt(namesake.allocation.offset);
+    const text = `${refusal.message} (to release its namesake without a host, add the address ${address})`;
+    return new PoolError(refusal.code, text, refusal.details);
   }
 
   #affectedBy(scope: Scope, { vmId, vrf, ip, host, only, isSelective }: VmRelease) {

@@ -35,6 +35,8 @@ export interface Guest {
   readonly realm: Realm;
   host: string;
   isRunning: boolean;
+  /** Whether its host has stopped it once, or the operator has named that host. */
+  isPlaced?: boolean;
   nics: Nic[];
   /** The number of the NIC that was added last, as in `eth1`. */
   lastDevice: number;

@@ -150,6 +150,7 @@ export class Run {
     const { name: network, prefix } = guest.realm.networks[segment];
     // A host's token starts only the VMs that are recorded for its host.
     const host = isNew && (this.site.hasHostTokens || this.#random.below(2) === 0) ? guest.host : undefined;
+    guest.isPlaced ||= host !== undefined;
     const unusedIp = `${prefix}${100 + ++this.#serial}`;
     const output = await add(this.site, { guest, nic, segment, network, host, unusedIp });
 
@@ -190,6 +191,7 @@ export class Run {
     this.#begin('stop', guest);
     await this.site.hook(guest.host, ['stop', guest.id], hookSettings(guest, guest.nics[0]));
     guest.isRunning = false;
+    guest.isPlaced = true;
   }
 
   /** The hosts call the hook once for the guest, whatever NICs it has. */

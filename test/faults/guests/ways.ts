@@ -85,7 +85,13 @@ export const REMOVALS: Record<string, (site: Site, guest: Guest, nic: Nic) => Pr
 };
 
 export const DELETIONS: Record<string, (site: Site, guest: Guest) => Promise<unknown>> = {
-  hook: (site, guest) => site.hook(guest.host, ['destroy', guest.id], hookSettings(guest, guest.nics[0])),
+  // Exception: if nothing ties a guest to its host, the ID alone may mean a namesake that has migrated away. The address tells them apart.
+  hook: (site, guest) => {
+    const [nic] = guest.nics;
+    const isAmbiguous = !guest.isPlaced && site.guests.some((other) => other !== guest && other.id === guest.id);
+    const address = isAmbiguous ? [...nic.ips.values()].slice(0, 1) : [];
+    return site.hook(guest.host, ['destroy', guest.id, ...address], hookSettings(guest, nic));
+  },
 
   'ippool vm delete': (site, { id, realm }) => site.command(realm, 'vm', 'delete', id, '--vrf', realm.vrf),
 

@@ -132,6 +132,15 @@ describe('namesakes', () => {
     });
   }
 
+  it('a release that may mean a VM that has left the host spares the namesake without a host, and names its address', async () => {
+    const { remove, release } = await start(HOME, { ...BLUE, host: 'hv2' });
+    const refused = await remove('/ip/release/web?host=hv1');
+    assertError(refused, 409, 'host_mismatch');
+    assert.match(refused.text, /not on hv1 \(to release its namesake without a host, add the address 172\.16\.0\.9\)/);
+    assert.deepEqual(await release(`?host=hv1&ip=${HOME.ip}&network=*`), [200, BLUE.ip]);
+    assert.doesNotMatch((await remove('/ip/release/web?host=hv1').expect(409)).text, /namesake/);
+  });
+
   it('if neither of two VMs has a host, the retry of a release with host takes none', async () => {
     const { release } = await start(HOME, BLUE);
     assert.deepEqual(await release('?host=hv1'), [200, BLUE.ip]);
