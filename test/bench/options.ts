@@ -77,7 +77,7 @@ export const USAGE = `npm run bench -- [SUITE…] [flags]
   churn      etcd's database while a tenth of many VMs is replaced, within an hour
   peers      PostgreSQL, etcd, CNI host-local, libvirt, and Kea beside ippool; needs npm run test:setup, and root for libvirt
   compare    CPU time of allocating and releasing, relative to the build that --against names
-  instructions  of allocations, releases, and bulk requests, relative to release 1.1.0 or to --against; needs npm run test:setup
+  instructions  of allocations, releases, and bulk requests, relative to a fixed commit or to --against; needs npm run test:setup
   guard      exits with 1 if these have grown by 3%, a start loads more, a full network costs too much, or a cost grows with the site
   isolation  how long each operation holds up a hook, and what empty networks cost; Linux only
   boot       the libvirt hook against curl, and a storm of 500 starts with real dnsmasq; needs root

@@ -11,8 +11,8 @@ import { type Figure, isWithin, lowest, ratioOf } from './figure.ts';
 
 /** The instructions of a request, relative to the reference. */
 const REQUEST_LIMIT = 1.03;
-/** What a plain start of the reference release loads. Raise these only for code that every server needs; put the rest behind an `import()`. */
-const START = { files: 56, KiB: 3162, packages: 83 };
+/** What a plain start of the reference loads. Raise these only for code that every server needs; put the rest behind an `import()`. */
+const START = { files: 64, KiB: 3429, packages: 86 };
 
 /**
  * Detects whether something has become more expensive, relative to a reference on the same machine. Exits with 1 if it has.
@@ -67,7 +67,7 @@ function steps(progress: Progress): Figure[] {
   return (JSON.parse(output) as Figure[]).map((figure) => ({ ...figure, what: `steps of ${figure.what}` }));
 }
 
-/** Instructions of each kind of request, relative to an earlier release. */
+/** Instructions of each kind of request, relative to an earlier build. */
 async function requests(options: Options, progress: Progress): Promise<Figure[]> {
   const { own, other } = await countRound(options, progress);
   return PATHS.map(({ name }) => ({

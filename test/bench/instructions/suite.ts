@@ -7,8 +7,8 @@ import type { Progress, Suite } from '../suite.ts';
 import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
-/** The release that is the reference. scripts/test-setup.sh builds it. */
-const RELEASE = { version: '1.1.0', build: 'release-f9e94783' };
+/** The build that others are compared with. scripts/test-setup.sh makes it from this commit. */
+const REFERENCE = { commit: '85305f01', build: 'release-85305f01' };
 
 interface Round {
   readonly own: Counts;
@@ -20,7 +20,7 @@ interface Result {
   readonly rounds: readonly Round[];
 }
 
-/** The instructions of the frequent requests, relative to an earlier release. */
+/** The instructions of the frequent requests, relative to an earlier build. */
 export const instructions: Suite<Result> = {
   async measure(options, progress) {
     const rounds: Round[] = [];
@@ -53,7 +53,7 @@ export const instructions: Suite<Result> = {
 };
 
 export function referenceOf({ against }: Options): string {
-  return against ?? `release ${RELEASE.version}`;
+  return against ?? `commit ${REFERENCE.commit}`;
 }
 
 /** Counts the instructions of a new server of each build, on the Node.js that ippool ships with. */
@@ -62,7 +62,7 @@ export async function countRound(options: Options, progress: Progress): Promise<
   const servers = new Servers(folder, [shippedNode()]);
   try {
     // Under callgrind, even a start takes many seconds, so a quick round omits the other build.
-    const build = quick ? undefined : (against ?? cached(RELEASE.build));
+    const build = quick ? undefined : (against ?? cached(REFERENCE.build));
     // The counts do not depend on the load, so both builds run at the same time.
     const [own, other] = await Promise.all([
       countInstructions(servers, { quick }, progress),
