@@ -39,7 +39,8 @@ describe('why and doctor on a hypervisor', { skip: missingHypervisor() }, () => 
     await host.run('iptables -P FORWARD ACCEPT; iptables -t nat -F');
     assert.match((await brokenLinks(host)).join('\n'), /^Firewall: ippool0: there is no NAT rule.*$/);
     await restartLibvirtd();
-    await whySays('^No ');
+    // The domain has no disk, so no guest answers the probe.
+    await whySays('^ippool.s part is in order, but the guest does not answer at 10.20.0.2.$');
   });
 
   it('"ippool why" and doctor explain a stopped dnsmasq and a guest port without a bridge, and print the repair commands', async () => {
