@@ -56,7 +56,7 @@ describe('the form of a network', () => {
     await preview();
     // A change accepts only the current kind and VRF. The others are options of the request, not settings.
     const itemChanges = ['label_changes', 'tag_changes', 'excluded_changes', 'route_changes', 'fixed_mac_changes'];
-    const options = ['dry_run', 'keep_allocations', ...itemChanges];
+    const options = ['dry_run', 'keep_allocations', 'router', ...itemChanges];
     assert.deepEqual(await namesIn(page), settingsIn(NetworkChange, 'kind', 'vrf', ...options));
   });
 
@@ -117,7 +117,7 @@ describe('the form of a network', () => {
     await field('status').selectOption('reserved');
     await form.submit('Add', { 'Maximum addresses': '0', 'Reserved until': '2099-01-31' });
     const { id } = await has({
-      expires_at: '2099-01-31T00:00:00.000Z',
+      expires_at: new Date('2099-01-31T23:59:59.999').toISOString(),
       gateway: '10.151.0.254',
       mtu: 9000,
       routes: [{ to: '10.0.0.0/8', via: '10.151.0.253' }],
@@ -179,7 +179,7 @@ describe('the form of a network', () => {
     assert.deepEqual((await client.networks.get(id)).labels, { backup: 'daily', floor: '2', team: 'shop' });
   });
 
-  it("the console's network form applies a template over its defaults, adds a container, and shows API warnings", async (t) => {
+  it("the console's network form applies a template over its defaults, adds a container, and shows each API warning once", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-templates-'));
     t.after(() => rmSync(folder, { recursive: true }));
     writeFileSync(join(folder, 'templates.json'), '{"edge":{"gateway":"last","sticky_seconds":60}}');
@@ -196,8 +196,19 @@ describe('the form of a network', () => {
     await form.enter({ CIDR: '169.254.1.0/24' });
     await form.says('link-local');
     await assert.rejects(client.networks.get('169.254.1.0/24'), { code: 'network_not_found' });
+
+    // The change has one more warning than its dry run, as after another user's change.
+    await page.route('**/api/v1/networks', async (route) => {
+      const request = route.request();
+      if (request.method() !== 'POST' || request.postDataJSON().dry_run) return route.fallback();
+      const response = await route.fetch();
+      const headers = response.headers();
+      return route.fulfill({ response, headers: { ...headers, warning: `${headers.warning}, 299 - "Unforeseen"` } });
+    });
     await form.confirm('link-local');
-    const warning = page.getByRole('alert').filter({ hasText: 'link-local' });
+    const warning = page.getByRole('alert').filter({ hasText: 'Unforeseen' });
+    await warning.waitFor();
+    assert.equal(await page.getByRole('alert').filter({ hasText: 'link-local' }).count(), 0);
     await warning.getByRole('button', { name: 'Dismiss' }).click();
     await warning.waitFor({ state: 'detached' });
   });
