@@ -194,7 +194,7 @@ describe('the libvirt hook script', { skip: missingTools({ curl: 'curl' }) }, ()
 
   it('the libvirt hook tells the agent that a start has failed if libvirt releases the domain before it calls started', async () => {
     const failures: unknown[] = [];
-    await serve((...args) => (failures.push(args[4]), ''), ['release']);
+    await serve((_, { isFailedStart }) => (failures.push(isFailedStart), ''), ['release']);
     for (const calls of [['prepare'], [], ['prepare', 'started']]) {
       for (const operation of [...calls, 'release']) await call(operation, BOUND);
     }
