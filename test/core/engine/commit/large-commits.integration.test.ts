@@ -130,7 +130,7 @@ describe('while a large commit is being applied', () => {
     const resume = await service.stopped(() => imports.import(SCOPE, importRows(), false));
     const lookup = listing.get(SCOPE, { network: 'large', owner: rowOf(MANY - 1).owner });
     const exported = exports.export(SCOPE).then((pieces) => [...pieces]);
-    const backup = backups.backup(SCOPE, 'test', false).then(all);
+    const backup = backups.backup(SCOPE, 'test', false).then((lines) => Array.fromAsync(lines));
     assert.equal(await isPending(Promise.race([lookup, exported, backup])), true);
     await resume();
     assert.equal(ipOf(await lookup), ipAt(MANY - 1));
