@@ -17,7 +17,8 @@ describe('the form of a served network', () => {
     await shows('netmask 255.255.254.0');
     await shows('On hv1 and hv2, restart dnsmasq');
     assert.deepEqual(await client.networks.reservations(id), []);
-    await form.submit('Save');
+    await form.send('Save');
+    await form.confirm('the added range is reserved until every host serves it');
     await shows(cidr);
     const ranges = (await client.networks.reservations(id)).map(({ range }) => range);
     assert.deepEqual(ranges, ['10.174.1.0-10.174.1.254', '10.174.0.255']);
