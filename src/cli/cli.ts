@@ -11,7 +11,7 @@ import { ApiError, Unreachable } from '../client/errors.ts';
 import { PoolError } from '../base/errors.ts';
 import type { Command } from './command.ts';
 import { errorReportOf, exitCodeOf } from './exit.ts';
-import { type Io, processIo } from './io.ts';
+import { processIo } from './io.ts';
 import { commandsFor, isNoun } from './load-commands.ts';
 import { unknownCommandError } from './parse/command-names.ts';
 import { Input } from './parse/input.ts';
@@ -29,7 +29,7 @@ interface Invocation {
  *
  * @param argv the arguments, without the paths of node and of the script
  */
-export async function run(argv: readonly string[], io: Io = processIo()): Promise<number> {
+export async function run(argv: readonly string[], io = processIo()): Promise<number> {
   let invocation: Invocation | undefined;
   try {
     invocation = (await plainInvocationOf(argv)) ?? (await invocationOf(argv));

@@ -15,7 +15,7 @@ export class ClusterClient {
   }
 
   /** Lists the URLs of the nodes. A single server answers too. @param url the URL at which the caller reaches the service */
-  nodes(url: string = this.#transport.server): Promise<ServiceNodes> {
+  nodes(url = this.#transport.server): Promise<ServiceNodes> {
     return this.#transport.json('GET /api/v1/nodes', { query: { url } });
   }
 

@@ -29,6 +29,7 @@ const VIOLATIONS = {
   'no-unnecessary-boolean-literal-compare': '(a: boolean) => a === true',
   'no-unnecessary-condition': '(a: string) => a ?? 1',
   'no-unnecessary-template-expression': '(a: string) => `${a}`',
+  'no-unnecessary-type-annotations': '(a: string) => { const b: string = a }',
   'no-unnecessary-type-arguments': 'type A<T = string> = T[]; type B = A<string>',
   'no-unnecessary-type-assertion': '(a: string) => a as string',
   'no-unnecessary-type-conversion': '(a: string) => String(a)',
@@ -40,6 +41,7 @@ const VIOLATIONS = {
   'no-unsafe-enum-assignment': 'enum A { B } const a: A = 0',
   'no-unsafe-enum-comparison': 'enum A { B } (a: A) => a === 0',
   'no-unsafe-member-access': '(a: any) => a.b',
+  'no-unsafe-never': '(a: never) => Math.abs(a)',
   'no-unsafe-return': '(a: any) => a',
   'no-unsafe-unary-minus': '(a: string) => -a',
   'no-useless-default-assignment': '({ a = 1 }: { a: number }) => a',
@@ -49,6 +51,7 @@ const VIOLATIONS = {
   'prefer-return-this-type': 'class A { f(): A { return this } }',
   'related-getter-setter-pairs': 'interface A { get b(): string; set b(value: number) }',
   'require-await': 'async () => 1',
+  'restrict-comparison-operands': '(a: Map<1, 1>, b: Map<1, 1>) => a < b',
   'restrict-plus-operands': "'a' + 1",
   'restrict-template-expressions': '`a${[1]}`',
   'return-await': 'async () => { try { return Promise.resolve() } catch {} }',
@@ -57,12 +60,7 @@ const VIOLATIONS = {
 };
 
 /** The rules of `strictTypeChecked` that oxlint does not have. */
-const UNAVAILABLE = [
-  'no-unnecessary-type-annotations',
-  'no-unsafe-never',
-  'no-unused-destructure-type-properties',
-  'restrict-comparison-operands',
-];
+const UNAVAILABLE = ['no-unsafe-in', 'no-unused-destructure-type-properties'];
 
 /** Runs oxlint on these files, and returns `FILE: SEVERITY RULE` for each finding. */
 function lint(t: TestContext, files: Record<string, string>): string[] {

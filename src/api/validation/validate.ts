@@ -77,7 +77,7 @@ interface Located {
  */
 function locate(schema: Described, body: unknown, steps: readonly string[]): Located {
   let value = body;
-  let at: Described = schema;
+  let at = schema;
   let field = '';
   let rule = schema.description ?? '';
   for (const step of steps) {

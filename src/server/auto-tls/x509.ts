@@ -22,7 +22,7 @@ export function newKey(): KeyObject {
 }
 
 export function keyText(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
+  return key.export({ type: 'pkcs8', format: 'pem' });
 }
 
 /** The subject depends only on the key, so clients also trust a certificate that is created again from the same key. */
@@ -104,5 +104,5 @@ async function sign(
 }
 
 function publicKeyOf(key: KeyObject): x509.PublicKey {
-  return new x509.PublicKey(createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString());
+  return new x509.PublicKey(createPublicKey(key).export({ type: 'spki', format: 'pem' }));
 }

@@ -1,4 +1,4 @@
-import Router, { type RouterContext, type RouterMiddleware } from '@koa/router';
+import Router, { type RouterMiddleware } from '@koa/router';
 import type { Middleware } from 'koa';
 
 /**
@@ -22,7 +22,7 @@ export class RouteGroups {
     const groups = new Map([...this.#routers].map(([group, router]) => [group, router.routes()]));
     return (ctx, next): unknown => {
       const dispatch = groups.get(groupOf(ctx.path));
-      return dispatch ? dispatch(ctx as RouterContext, next) : next();
+      return dispatch ? dispatch(ctx, next) : next();
     };
   }
 }

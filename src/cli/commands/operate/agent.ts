@@ -68,6 +68,7 @@ export const agent: Command = {
       PATH: env.PATH,
     });
     // Listen for signals before saying that the agent is ready. Otherwise, an immediate SIGTERM would kill it.
+    // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- `process` is an EventEmitter, whatever its type says
     const signalled = Promise.race(['SIGINT', 'SIGTERM'].map((signal) => once(process, signal)));
     await running.announce();
     await signalled;

@@ -27,8 +27,8 @@ interface Chunk<T> {
 export async function* packed<T extends object>(all: Iterable<T>, maxBytes = Infinity): AsyncGenerator<Chunk<T>> {
   let items: T[] = [];
   let texts: string[] = [];
-  let length: number = 0;
-  let bytes: number = 0;
+  let length = 0;
+  let bytes = 0;
   const endChunk = async () => {
     const chunk = { items, value: await deflate(`[${texts.join(',')}]`, { level: 4 }) };
     items = [];

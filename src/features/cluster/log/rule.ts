@@ -105,6 +105,7 @@ function holds(
     case 'count':
       return claim[2] <= (state.leftOf(claim[1]) ?? Number.POSITIVE_INFINITY);
     default:
+      // oxlint-disable-next-line typescript/no-unsafe-never -- a newer node may write a claim that the type lacks
       throw newerClusterError(`a claim ${String((claim as readonly unknown[])[0])}`);
   }
 }

@@ -1,7 +1,6 @@
 import { blockKindOf, type Drift, type ObservedPrefix } from '../../drift/diff/drift.ts';
 import { candidateNamesOf, labelsOf } from '../../drift/diff/naming.ts';
 import type { Remedy } from '../../../observed/kind.ts';
-import type { DriftEvent } from '../../../observed/records/events.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { MAX_LABELS, userLabelsOf } from '../../../../core/own-labels.ts';
 import { type Cidr, contains, firstHost, lastAddress, lastHost, parseCidr } from '../../../../base/net/cidr.ts';
@@ -192,7 +191,7 @@ export class BlockRemedies {
       ...decideRemoveContainer(block, origin),
       ...added.map((event) => ({ ...event, ...block.settings })),
     ];
-    const also: DriftEvent[] = unlink(records.links.get(block.id) ?? [], origin);
+    const also = unlink(records.links.get(block.id) ?? [], origin);
     return { events, also: [...also, ...relink(this.#options, observation, id, origin)], result };
   }
 
