@@ -204,6 +204,8 @@ describe('every response', () => {
     for (const { name, operation } of provoked) {
       for (const [status, provoke] of Object.entries(ALIKE)) {
         if (!operation.responses[status]) continue;
+        // A VM has no ETag. Its 412 comes from `expected`, in vm-calls.ts.
+        if (status === '412' && name.endsWith('/api/v1/vms/{vm_id}')) continue;
         const answer = await provoke(running.api, name);
         assert.equal(answer.status, Number(status), `${name}: ${answer.text}`);
         assertDescribed(operation.responses[status], answer, `${name} ${status}`);
