@@ -110,7 +110,7 @@ describe('ippool import of static hosts', () => {
       ['lease 10.6.0.9 { ends never; }', /lease file.*ippool observe/],
       ['{"Dhcp4": {\n<?include "hosts.json"?>}}', /line 2 includes another file/],
       ['host fir {\n hardware ethernet 52:54:00:00:07:0a\n fixed-address 10.6.0.9; }', /line 2 lacks the ;/],
-      ['group {'.repeat(100), /nested deeper/],
+      [`${'group {'.repeat(100)} host fir { fixed-address 10.6.0.9; }`, /nested deeper/],
       [`<network>${'<a>'.repeat(100)}</network>`, /nested deeper/],
     ] as const) {
       const { code, stderr } = await site.tryImport(text);
