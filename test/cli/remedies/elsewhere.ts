@@ -13,6 +13,7 @@ export const TESTED_ELSEWHERE: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/vm.ts: vm delete',
   ],
   'test/config-files/host-token.integration.test.ts': ['core/engine/scope/host-token.ts: vm move'],
+  'test/config-files/vm-run.integration.test.ts': ['../config/vm-run.sh: release'],
   'test/cli/own-network.extended.test.ts': [
     'cli/advice/example-network.ts: network delete',
     'server/wiring/flag-conflicts.ts: release',

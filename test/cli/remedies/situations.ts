@@ -4,7 +4,7 @@ import { newSecret } from '../../../src/base/process/secret.ts';
 import { adoptionSteps } from '../../../src/cli/setup/addresses.ts';
 import type { SetupSegment } from '../../../src/cli/setup/record.ts';
 import { checkService } from '../../../src/cli/doctor/service.ts';
-import { revokeOrWarn } from '../../../src/cli/actions/node-tokens.ts';
+import { removeWithTokens } from '../../../src/cli/actions/node-tokens.ts';
 import { membersToJoin } from '../../../src/cli/setup/server/join/checks.ts';
 import type { Service } from '../../../src/cli/setup/service.ts';
 import { planHostRemoval, planRevocation, requireUnusedName } from '../../../src/cli/setup/host-registration.ts';
@@ -755,13 +755,20 @@ const TOKENS: readonly Situation[] = [
   {
     title: 'the token of a removed node could not be revoked',
     advice: ['cli/actions/node-tokens.ts: token revoke'],
-    make: async ({ hv1, run }) => {
-      for (const name of ['backup', 'backup-2']) await run(`token create ${name} --role admin`);
+    members: [member('n1'), member('n2'), member('n3', { state: undefined })],
+    make: async ({ admin, app }) => {
+      for (const node of ['n2', 'n3']) {
+        const token = { token: `token-${node}`, name: `node:${node}`, digest: node, role: 'admin' } as const;
+        app.reducers.apply({ type: 'token_added', ...token, at: app.clock.now, actor: 'root' });
+      }
+      // A service of 1.2.0 removes the node, but revokes nothing.
+      const older = { tokens: admin.tokens, cluster: { remove: (node: string) => admin.cluster.remove(node) } };
+      const removal = { node: 'n3', name: 'n3', tokens: await admin.tokens.list() };
       const warnings: string[] = [];
-      await revokeOrWarn(hv1.client, 'backup', { warn: (text) => void warnings.push(text) });
+      await removeWithTokens(older as Client, removal, { warn: (text) => void warnings.push(text) });
       return once(warnings.join());
     },
-    changes: ['token backup'],
+    changes: ['token node:n3'],
   },
 ];
 
