@@ -112,10 +112,10 @@ describe('a block that a provider reports in use', () => {
     const site = await startImported();
     for (let third = 16; third < 256; third += 32) await site.add(`10.0.${third}.0/24`);
     const [before = ''] = await steps(site);
-    const target = before.replace('Add the network ', '');
+    const [, target] = /^Add the network (\S+), and renumber /.exec(before) ?? assert.fail(before);
     await site.see([subnet('foreign', target)]);
     const after = await steps(site);
-    assert.equal(after.length, 2);
+    assert.equal(after.length, 1);
     assert.ok(!after.join().includes(target), after.join());
   });
 });
