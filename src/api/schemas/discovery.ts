@@ -22,7 +22,6 @@ export const Resource = Type.Object({
   tags: Type.Optional(
     Type.Record(Type.String(), Text(1024, 'a string'), {
       maxProperties: 100,
-      // Line breaks in keys are refused, because TypeBox matches a record's keys with `^.*$`, and would not check the value of such a key.
       propertyNames: { maxLength: 255, pattern: '^[^\\u0000-\\u001f\\u007f\\u2028\\u2029]*$' },
       description:
         'an object with at most 100 entries, with keys of up to 255 and string values of up to 1024 characters, without control characters',

@@ -116,7 +116,8 @@ function reduce(schema: Json, keywords: RegExp, document: OpenApi): Schema {
 
   const { properties = {}, items, propertyNames, patternProperties = {}, additionalProperties } = schema;
   const [[keyPattern, values] = ['^.*$', additionalProperties]] = Object.entries(patternProperties as Json);
-  const keys = { ...(keyPattern !== '^.*$' && { pattern: keyPattern }), ...(propertyNames as Json | undefined) };
+  const isAnyKey = keyPattern === '^.*$' || keyPattern === '^[\\s\\S]*$'; // TypeBox has used both
+  const keys = { ...(!isAnyKey && { pattern: keyPattern }), ...(propertyNames as Json | undefined) };
   const own = {
     ...schema,
     ...('const' in schema && { enum: [schema.const] }),
