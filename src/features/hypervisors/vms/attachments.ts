@@ -123,11 +123,12 @@ export class Attachments {
     }
 
     for (const room of await this.#options.rooms.ofAll(scope, networks)) {
-      const { cidrText, settings } = room.network;
+      const { id, vrf, cidrText, settings } = room.network;
       if (settings.drain) throw new PoolError('network_draining', `${cidrText} is not active: see ippool network show`);
       const { fits } = room.pools.find((each) => each.pool?.settings.name === pool) ?? room;
       if (fits === 0n) {
-        throw new PoolError('pool_exhausted', `${cidrText} or its pool is full: release addresses, or resize it`);
+        const text = `${cidrText} or its pool is full: release addresses, or resize it`;
+        throw new PoolError('pool_exhausted', text, { network: id, vrf, cidr: cidrText });
       }
     }
   }

@@ -389,6 +389,7 @@ describe('the CNI routes', () => {
     assert.equal(await site.call('STATUS', { ipam }), 'ok');
     await site.add({ ipam });
     assert.equal((await site.call('STATUS', { ipam })).code, 50);
+    assert.match(site.log.at(-1).message, /: network net-\w+ \(10\.3\.0\.0\/30, VRF default\)/);
     assert.equal((await site.call('ADD', { id: 'c2', ipam })).code, 100);
   });
 
