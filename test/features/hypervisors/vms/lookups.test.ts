@@ -29,6 +29,20 @@ async function idsOf({ vmDirectory }: TestApp, filter: Filter, scope: Scope = SC
 }
 
 describe('a question about one VM or one host', () => {
+  it('finds no namesake in a network that the caller cannot see', async () => {
+    const app = await createTestApp({ cidr: '192.168.0.0/24' });
+    for (const network of [1, 2]) {
+      addNetwork(app, network, 'vm.test');
+      addAddress(app, network, 2, { vm_id: `id${network}`, hostname: 'web' });
+    }
+    const namesakesFor = async (scope: Scope) => {
+      const slices = await Array.fromAsync(app.vmDirectory.addressesNamed(scope, 'web.vm.test', 'default'));
+      return slices.flat().map(({ allocation }) => allocation.vm_id);
+    };
+    assert.deepEqual(await namesakesFor(SCOPE), ['id1', 'id2']);
+    assert.deepEqual(await namesakesFor({ ...SCOPE, networks: new Set(['net2']) }), ['id2']);
+  });
+
   it('reads only the addresses that it is about, even after a change', async (t) => {
     const app = await createTestApp({ cidr: '192.168.0.0/24' });
     for (const network of [1, 2]) {

@@ -54,6 +54,10 @@ const ofAllocations =
   ({ allocations }: Targets): ScopedRequest[] =>
     allocations.map((id) => ({ at: `/allocations/${e(id)}${suffix}`, ...(body && { body }) }));
 
+/** Each allocation, with each other one as `also`. */
+const ofPairs = (suffix: string, body: object) => (targets: Targets) =>
+  targets.allocations.flatMap((id) => ofAllocations(`${suffix}?also=${e(id)}`, body)(targets));
+
 const ofReservations = ({ networks, reservations }: Targets): ScopedRequest[] =>
   reservations.flatMap((id) => inNetworks(`/reservations/${id}`)({ networks } as Targets));
 
@@ -126,6 +130,9 @@ export const SCOPED_REQUESTS: Table = {
     ...inNetworks('/children', { prefix_length: 24, strategy: 'sparse', name: 'carved' })(targets),
     ...inNetworks('/children', { prefix_length: 24, ...REALIZE })(targets),
     ...inNetworks('/children', { prefix_length: 26, kind: 'container', strategy: 'sparse' })(targets),
+    ...targets.networks.flatMap((renumber_from) =>
+      inNetworks('/children', { prefix_length: 24, strategy: 'sparse', renumber_from })(targets),
+    ),
   ],
   'GET /api/v1/networks/{network}/blocks': (targets) =>
     inNetworks('/blocks', undefined, { prefix_length: '21', status: 'free' })(targets).flatMap((request) => [
@@ -330,6 +337,8 @@ export const SCOPED_REQUESTS: Table = {
   'PATCH /api/v1/allocations/{id}': (targets) => [
     ...ofAllocations('', { description: 'changed' })(targets),
     ...ofAllocations('?dry_run=true', { description: 'changed' })(targets),
+    ...ofAllocations('?whole_nic=true', { description: 'of the NIC' })(targets),
+    ...ofPairs('', { description: 'selected' })(targets),
     ...ofAllocations('', { vm_id: 'adopter' })(targets),
     ...ofAllocations('', { vm_id: 'adopter', force: true })(targets),
   ],
@@ -338,8 +347,11 @@ export const SCOPED_REQUESTS: Table = {
       ofAllocations('/replace-address', body)(targets),
     ),
   'POST /api/v1/allocations/{id}/renew': ofAllocations('/renew', { ttl: 60 }),
-  'POST /api/v1/allocations/{id}/release': (targets) =>
-    ['/release?dry_run=true', '/release'].flatMap((end) => ofAllocations(end, {})(targets)),
+  'POST /api/v1/allocations/{id}/release': (targets) => [
+    ...ofAllocations('/release?dry_run=true', {})(targets),
+    ...ofPairs('/release', {})(targets),
+    ...ofAllocations('/release', {})(targets),
+  ],
 
   'GET /api/v1/audit': ({ networks, addresses, records }) =>
     lists('/audit', {
@@ -534,5 +546,9 @@ export const SCOPED_REQUESTS: Table = {
     { at: '/cluster/nodes', body: { node_id: 'node-1', addr: 'http://10.0.0.1:2380' } },
     { at: '/cluster/nodes', body: { node_id: 'node-9', addr: 'http://10.0.0.9:2380' } },
   ],
-  'DELETE /api/v1/cluster/nodes/{node}': () => ['node-1', 'node-9'].map((node) => at(`/cluster/nodes/${node}`)),
+  'DELETE /api/v1/cluster/nodes/{node}': () =>
+    ['node-1', 'node-9'].flatMap((node) => [
+      at(`/cluster/nodes/${node}`),
+      at(`/cluster/nodes/${node}`, { revoke_tokens: 'true' }),
+    ]),
 };

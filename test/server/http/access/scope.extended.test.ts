@@ -176,6 +176,9 @@ describe('a scope that is limited to one network', () => {
       called.add('vmChanges.add'); // for agents: see features/hypervisors/hosts/hosts.integration.test.ts
       // Only an admin calls these, and a delivery, for which webhooks.extended.test.ts has the tests.
       for (const name of methodsOf(site.webhooks)) called.add(`webhooks.${name}`);
+      called.add('allocations.releaseById'); // for NetBox's API: see server/integration/netbox/api.extended.test.ts
+      called.add('tokens.revokeOfNode'); // the removal of a node refuses a limited scope first
+      called.add('vmDirectory.addressesNamed'); // it needs DNS: see features/hypervisors/vms/lookups.test.ts
       called.add('jobs.runDue'); // by the service itself, which sees everything
       // They need a drift that the scope sees: see features/clouds/service/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
