@@ -1,6 +1,5 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -40,10 +39,8 @@ export interface ImageSize {
 
 /** @param root root folder of a container made from the image */
 export async function measureImage(root: string): Promise<ImageSize> {
-  const files = await readdir(root, { recursive: true, withFileTypes: true });
-  const sizes = files
-    .filter((file) => file.isFile())
-    .map(async (file) => (await stat(join(file.parentPath, file.name))).size);
+  // `readdir` would follow the link /bin, and count Node.js twice.
+  const sizes = (await run('find', [root, '-type', 'f', '-printf', '%s\n'])).stdout.split('\n').map(Number);
   const { stdout } = await run('bash', ['-o', 'pipefail', '-c', 'tar -C "$0" -c . | gzip | wc -c', root]);
-  return { disk: (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0), compressed: Number(stdout) };
+  return { disk: sizes.reduce((sum, size) => sum + size, 0), compressed: Number(stdout) };
 }
