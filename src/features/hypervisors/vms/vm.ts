@@ -253,7 +253,8 @@ function withOlderNicsInGaps(nics: VmNic[]): VmNic[] {
   const ordered = new Set<VmNic>();
   for (const nic of nics) {
     for (const other of undeclared) {
-      if (ordered.size < (nic.position ?? 0) && startOf(other) <= startOf(nic)) ordered.add(other);
+      if (ordered.size >= (nic.position ?? 0)) break;
+      if (startOf(other) <= startOf(nic)) ordered.add(other);
     }
     ordered.add(nic);
   }
