@@ -50,11 +50,10 @@ export function withVmHost<Spec extends HostedSpec>(
  */
 export function withWholeVms<T>(state: CoreState, scope: Scope, decision: Decision<T>, origin: Origin): Decision<T> {
   const { events, assurances, movesPartOfVm, takesOver } = decision;
-  if (assurances || movesPartOfVm) return decision;
-  const leaders = [...events.filter(isHostChange), ...(takesOver ? events.filter(isPlacedAllocation) : [])];
-  if (leaders.length === 0) return decision;
+  if (assurances || movesPartOfVm || !(takesOver || events.some(isHostChange))) return decision;
 
   const { visibility } = state;
+  const leaders = [...events.filter(isHostChange), ...(takesOver ? events.filter(isPlacedAllocation) : [])];
   const changed = new Set(events.map(changedAddressOf));
   const moved = new Set<string>();
   const followers: PoolEvent[] = [];
