@@ -10,8 +10,8 @@ export interface Peers {
    * and reconciling the VMs that started from shared files.
    */
   readonly cleanedAfter: string | undefined;
-  /** Called after each successful report. @param states undefined if the service does not keep track of peers */
-  onReport(states: PeerStates | undefined, restoredAt?: string): void;
+  /** Called after each successful report. @param states empty until the service has received {@link names} */
+  onReport(states: PeerStates, restoredAt?: string): void;
   /**
    * Stops peers from starting a VM with the addresses that it has lost. The agent calls it with the VM's lock, before it confirms any of
    * the VM's holds, or gives up an address after a restore.

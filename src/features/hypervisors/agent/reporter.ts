@@ -191,8 +191,9 @@ export class Reporter {
     this.#addresses = addresses;
     this.#reportedInventory = inventory;
     this.#reportedPins = JSON.stringify(pins);
-    this.#options.peers()?.onReport(response.peers, response.restored_at ?? undefined);
-    this.#hasDeadPeer = Object.values(response.peers ?? {}).includes('dead');
+    const peerStates = response.peers ?? {};
+    this.#options.peers()?.onReport(peerStates, response.restored_at ?? undefined);
+    this.#hasDeadPeer = Object.values(peerStates).includes('dead');
     for (const id of confirmed) this.#confirmed.delete(id);
 
     const isRestored = response.restored_at !== null && response.restored_at !== this.#restoredAt;

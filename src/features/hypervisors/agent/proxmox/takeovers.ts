@@ -70,8 +70,7 @@ export class ProxmoxTakeovers implements Peers {
   readonly #files: ProxmoxFiles;
   /** Whether the service has received {@link names}. Until then, its answers say nothing about the peers. */
   #areNamesReported = false;
-  /** Undefined if the service does not keep track of peers. */
-  #states: PeerStates | undefined;
+  #states: PeerStates = {};
   /**
    * Whether the files of dead peers may have to be removed. Each report triggers only one cleanup, because a peer can return at any time.
    */
@@ -86,7 +85,7 @@ export class ProxmoxTakeovers implements Peers {
     this.#files = files;
   }
 
-  onReport(states: PeerStates | undefined, restoredAt?: string): void {
+  onReport(states: PeerStates, restoredAt?: string): void {
     this.#restoredAt = restoredAt;
     this.#states = states;
     this.#isCleanupDue = true;
@@ -226,7 +225,7 @@ export class ProxmoxTakeovers implements Peers {
     const vmid = current ?? before?.vmid;
     // Publish an offer only if the service tracks this host's peers. Otherwise, it would free the offered addresses when this host is
     // declared dead.
-    const isWanted = nodes.length > 1 && this.#states?.[host] === 'active' && vmid !== undefined;
+    const isWanted = nodes.length > 1 && this.#states[host] === 'active' && vmid !== undefined;
     const offer = isWanted ? offerOf(record, vmid, host) : undefined;
     if (offer) {
       if (!isSameOffer(offer, before)) await shared.write(node, 'offer', id, formatOffer(offer));
@@ -254,9 +253,7 @@ export class ProxmoxTakeovers implements Peers {
    */
   #abandoned(cluster: ProxmoxMembership): { node: string; kind: SharedFileKind }[] {
     const kinds = { active: [], inactive: ['offer'], dead: ['offer', 'claim'] } as const;
-    // If the service does not keep track of peers, it does not protect offered addresses, so all offers count as abandoned.
-    const stateOf = (node: string) =>
-      this.#states ? (this.#states[this.#hostOf(node, cluster)] ?? 'active') : 'inactive';
+    const stateOf = (node: string) => this.#states[this.#hostOf(node, cluster)] ?? 'active';
     return othersOf(cluster).flatMap((node) => kinds[stateOf(node)].map((kind) => ({ node, kind })));
   }
 

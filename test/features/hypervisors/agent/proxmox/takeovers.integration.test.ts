@@ -288,16 +288,6 @@ describe('an offered address', () => {
     assert.deepEqual([await pve1.has('offer'), failing.mock.callCount()], [true, 2]);
   });
 
-  it('a Proxmox agent deletes the allocations that another node saved in /etc/pve for failover if the service is too old to support failover', async (t) => {
-    const { pve1, pve2 } = await startCluster(t);
-    await pve1.host.stop();
-    const { takeovers } = pve2.hooks;
-    const membership = await pve2.root.files.membership();
-    takeovers.onReport(undefined);
-    await takeovers.refresh(membership);
-    assert.equal(await pve1.has('offer'), false);
-  });
-
   it("an unreadable copy of a Proxmox VM's allocations in another node's /etc/pve folder does not keep the VM from starting", async (t) => {
     const { pve1 } = await startCluster(t);
     pve1.root.write(`etc/pve/nodes/pve3/ippool/${UUID}.offer/obstacle`, '');
