@@ -123,7 +123,7 @@ export const Host = Type.Object({
       id: Type.String(),
       cidr: Type.String(),
       vrf: Type.String(),
-      name: Type.Optional(Type.String()),
+      name: Type.String(),
       settings: Type.Optional(HostSettings),
     }),
   ),
@@ -133,9 +133,7 @@ export const Host = Type.Object({
   restored_at: Type.Union([Time, Type.Null()], {
     description: 'when ippool lost data, as by a restore; null unless new VMs wait for this agent to register its VMs',
   }),
-  agent_version: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),
-  ),
+  agent_version: Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),
   holds: Type.Optional(Type.Array(Hold, { description: 'the addresses that held_addresses counts' })),
   fenced_vms: Type.Optional(
     Type.Array(Type.String(), {
@@ -149,9 +147,9 @@ export const Host = Type.Object({
   wrong_leases: Type.Optional(WrongLeases),
   // Only when a host's token reads its own host. Other callers find them in the summary.
   vm_problems: Type.Optional(VmProblems),
-  missing_vms: Type.Optional(
-    Type.Array(MissingVm, { description: 'VMs that keep their addresses although the hypervisor lacks them' }),
-  ),
+  missing_vms: Type.Array(MissingVm, {
+    description: 'VMs that keep their addresses although the hypervisor lacks them',
+  }),
 });
 export type Host = Static<typeof Host>;
 export const HostList = Type.Array(Host);
@@ -318,6 +316,7 @@ const ServedNetwork = Type.Object({
       description: 'up to two other hosts of the network, which guests get after this host unless dns_servers is set',
     }),
   ),
+  // The service always sends it, but an agent's cache from before 0.4.0 lacks it.
   ranges: Type.Optional(Type.Array(Type.String(), { description: 'where ippool chooses addresses' })),
   guarded: Type.Optional(
     Type.Array(Type.String(), {

@@ -22,7 +22,7 @@ export function vmConditionOf(vm: ListedVm, hosts: readonly Host[]): VmCondition
   if (vm.reported_conflict ?? (vm.conflict_with !== undefined && !vm.conflict_accepted)) return 'conflict';
   if (host?.status === 'dead') return 'host dead';
   if (host?.status === 'offline') return 'host offline';
-  if (vm.missing || host?.missing_vms?.some(({ vm_id }) => vm_id === (vm.linked_uuid ?? vm.vm_id))) return 'missing';
+  if (vm.missing || host?.missing_vms.some(({ vm_id }) => vm_id === (vm.linked_uuid ?? vm.vm_id))) return 'missing';
   if (vm.migrating_to !== null) return 'migrating';
   if (vm.host !== null && !host && hosts.some((each) => servedBy(each).length > 0)) return 'unknown host';
   if (host && servedBy(host).some(({ mac }) => mac === null)) return 'no MAC';

@@ -87,7 +87,7 @@ const HOSTS: ListLayout<Hypervisor> = {
 type Fact = readonly [name: string, text: string | undefined];
 
 async function agentFactsOf({ out }: Context, host: Host): Promise<Fact[]> {
-  const { problems, holds = [], missing_vms = [] } = host;
+  const { problems, holds = [], missing_vms } = host;
   const names = await out.loadNames?.();
   return [
     ['Status', host.status],

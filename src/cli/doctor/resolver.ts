@@ -30,11 +30,11 @@ export async function checkResolver(
   segment: SetupSegment,
   programs: Programs,
   repair: string,
-  networks: readonly { cidr: string; ranges?: readonly string[] | undefined }[] = [],
+  networks: readonly { cidr: string; ranges: readonly string[] }[] = [],
 ): Promise<Diagnosis[]> {
   const { libvirt_network, bridge, dedicated_domain } = segment;
   const isOurs = ({ ip }: NamedVm) =>
-    !networks.some(({ cidr, ranges = [] }) => isInRanges([cidr], ip) && ranges.length > 0 && !isInRanges(ranges, ip));
+    !networks.some(({ cidr, ranges }) => isInRanges([cidr], ip) && ranges.length > 0 && !isInRanges(ranges, ip));
   const vms = namedVmsOf(segment);
   const vm =
     libvirt_network === undefined

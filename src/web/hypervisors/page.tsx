@@ -136,7 +136,7 @@ function Awaited({ host, problems }: Row) {
 
 /** Shows whether the DHCP and DNS of a hypervisor match the allocations, and if not, why. */
 function Step({ host }: { readonly host: Host }) {
-  const { status, in_step, problems, holds = [], missing_vms = [] } = host;
+  const { status, in_step, problems, holds = [], missing_vms } = host;
   return (
     <>
       {status === 'online' ? (
