@@ -1,3 +1,4 @@
+import { Mutex } from 'async-mutex';
 import { sleep } from '../../../../base/timing/retry.ts';
 import type { Agent, KnownVm } from '../agent.ts';
 import type { LibvirtDomains } from './domains.ts';
@@ -21,7 +22,7 @@ export class DomainDeletions {
   readonly #domains: LibvirtDomains;
   readonly #evidence = new Map<string, Evidence>();
   readonly #urgent = new Set<string>();
-  #last: Promise<void> = Promise.resolve();
+  readonly #checks = new Mutex();
 
   constructor(agent: Agent, hooks: LibvirtHookCalls, domains: LibvirtDomains) {
     this.#agent = agent;
@@ -40,7 +41,7 @@ export class DomainDeletions {
     if (mayRun && !this.#evidence.has(uuid)) return;
     this.#evidence.set(uuid, { event: 'undefined' });
     this.#urgent.add(uuid);
-    this.#last = this.#last.then(() => this.#releaseMissing()).catch(() => undefined);
+    this.#checks.runExclusive(() => this.#releaseMissing()).catch(() => undefined);
   }
 
   /** Call it for a stop that would delete the domain if it is transient. */
@@ -82,7 +83,7 @@ export class DomainDeletions {
   /** Waits a limited time for the checks that have been requested. */
   async settled(): Promise<void> {
     const done = new AbortController();
-    void this.#last.then(() => done.abort());
+    void this.#checks.runExclusive(() => done.abort());
     await sleep(MAX_WAIT_MS, done.signal);
   }
 
