@@ -113,3 +113,6 @@ export class PoolError extends Error {
 export function invalid(field: string, rule: string): PoolError {
   return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }
+
+/** The words with which a removed node exits. Never change them, because `setup server --undo` looks for them in the node's log. */
+export const NODE_REMOVED = 'this node was removed from the cluster';

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { mkdir } from 'node:fs/promises';
 import { environment } from '../../../config/environment.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { NODE_REMOVED, PoolError } from '../../../base/errors.ts';
 import { argumentsOf, folderOf, memberEnvironmentOf } from './arguments.ts';
 import { beginningOf } from './bootstrap.ts';
 import { needsGate, PeerGate } from './gate/gate.ts';
@@ -195,7 +195,7 @@ export class MemberProcess {
         ? 'run ippool setup server --undo, or join again with the line from ippool cluster invite'
         : `to add it again, delete ${folderOf(this.#options)} and follow the steps for a new node`;
       const facts = { node_id: file.node_id };
-      fatal(new PoolError('node_removed', `this node was removed from the cluster: ${remedy}`, facts));
+      fatal(new PoolError('node_removed', `${NODE_REMOVED}: ${remedy}`, facts));
       return;
     }
 

@@ -1,4 +1,4 @@
-import { PoolError } from '../../../base/errors.ts';
+import { NODE_REMOVED, PoolError } from '../../../base/errors.ts';
 import type { Document, Engine } from './engine.ts';
 import { escapedName, FENCE } from './names.ts';
 
@@ -8,7 +8,7 @@ export const REMOVED = 'removed';
 /** Another process writes as this node, or the node was removed: this process must end. */
 export class FenceLost extends PoolError {
   constructor(found: Document | undefined) {
-    if (found?.value.toString() === REMOVED) super('node_removed', 'this node was removed from the cluster');
+    if (found?.value.toString() === REMOVED) super('node_removed', NODE_REMOVED);
     else super('data_locked', 'Another process is using this node ID. Give every node a unique --node-id');
   }
 }

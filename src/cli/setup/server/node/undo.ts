@@ -3,6 +3,7 @@ import { knownServers } from '../../../../features/hypervisors/agent/nodes.ts';
 import { serversOf } from '../../../../features/hypervisors/agent/settings.ts';
 import { Client, type ClusterStatus } from '../../../../client/client.ts';
 import { nodeFetch } from '../../../../client/node-fetch.ts';
+import { NODE_REMOVED } from '../../../../base/errors.ts';
 import { BACKUP_FOLDER } from '../../../backup/series.ts';
 import type { ClusterFile } from '../../../../config/cluster-file.ts';
 import type { Context } from '../../../command.ts';
@@ -71,7 +72,7 @@ async function clusterOf(
   progress: SetupProgress,
 ): Promise<Cluster | undefined> {
   const { unit } = settings;
-  const wasRemoved = async () => (await unit.lastMessage()).includes('was removed from the cluster');
+  const wasRemoved = async () => (await unit.lastMessage()).includes(NODE_REMOVED);
   if (!(await unit.isActive())) {
     if (await wasRemoved()) return undefined;
     if (input.on('dry-run')) {
