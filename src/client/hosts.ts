@@ -25,12 +25,12 @@ export interface AgentIdentity {
   readonly machine: readonly string[];
 }
 
-/** Lets the service order a change of a VM relative to the VM's starts and moves. */
 interface Transient {
   /** Whether the VM ran without a definition. If another host defines it, that host gets the VM with its addresses. */
   readonly isTransient?: boolean | undefined;
 }
 
+/** Lets the service order a change of a VM relative to the VM's starts and moves. */
 interface Ordered {
   /** The epoch that the caller has seen last. The service refuses the change if the VM has started or moved since. */
   readonly epoch?: number | undefined;
