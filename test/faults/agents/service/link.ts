@@ -131,7 +131,7 @@ export class Link {
     if (this.unanswered !== undefined && url.includes(this.unanswered)) {
       return this.#arrive(url, sent, { ...caller, respond: () => caller.fail('the connection was reset') }, '');
     }
-    // The service answers an unknown method with 405, as an older one answers the POST.
+    // The service answers an unknown method with 405, as some proxies answer the POST.
     const init = this.refusesDigests && isFeed(url) && sent.method === 'POST' ? { ...sent, method: 'PATCH' } : sent;
     const fates = ['dropped', 'unanswered', 'delayed', 'delayed', 'repeated', 'answered late'] as const;
     const fate = this.weather === 'flaky' && !isFeed(url) && stage.chance(0.5) ? stage.random.pick(fates) : undefined;

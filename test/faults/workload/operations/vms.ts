@@ -142,7 +142,7 @@ function identity(draw: Draw): Record<string, string> {
   return { 'x-agent-version': '2', ...machine };
 }
 
-/** The headers of a request about a VM: none, as from an older agent, or those with the epoch that the agent has read. */
+/** The headers of a request about a VM: none, as from a user's own agent, or those with the epoch that the agent has read. */
 async function headersOf(draw: Draw, host: string, vm: string): Promise<Record<string, string>> {
   if (draw.chance(0.5)) return {};
   const view = await draw.read(`/api/v1/hosts/${host}/vms/${vm}`);

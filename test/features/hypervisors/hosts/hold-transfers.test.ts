@@ -102,7 +102,7 @@ describe('a hold that its host lets go', () => {
     assert.deepEqual(await holds(), ['10.9.0.3 hv2']);
   });
 
-  it("the hold on a released address does not move to a VM's new host whose agent is too old or does not serve the network", async (t) => {
+  it("the hold on a released address does not move to a VM's new host that reports no version or does not serve the network", async (t) => {
     for (const options of [{}, { identity: machineOf(3), networks: ['other'] }]) {
       const { admin, register, hv1, holds } = await start(t);
       await admin.networks.add({ name: 'other', cidr: '10.8.0.0/24', unique_mac: true });

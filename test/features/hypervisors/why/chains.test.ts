@@ -98,7 +98,7 @@ describe('the chain of a VM', () => {
       await tell({ addresses: [{ ...ADDRESS, guest: 'running', ...state }] });
       assert.equal((await statuses()).lease, expected, JSON.stringify(state));
     }
-    await hv1.report({ problems: ['dnsmasq is not running. Start it'] }); // an older agent has taken over
+    await hv1.report({ problems: ['dnsmasq is not running. Start it'] }); // without reports_guests, as while those reports fail
     const { dnsmasq, lease } = await statuses();
     assert.deepEqual([dnsmasq, lease], ['broken', 'unknown']);
   });

@@ -281,7 +281,6 @@ describe('an address outside the range', () => {
     await tell({ ...OUTSIDE, ...leased('10.1.0.38') });
     const command = `ippool vm set ${UUID} --ip 10.1.0.38 --replace`;
     const [lease] = (await admin.hosts.get('hv1')).wrong_leases ?? [];
-    // Older clients read only the text.
     assert.ok(lease.text.endsWith(`Or record the new address: ${command}`), lease.text);
     assert.equal(lease.command, command);
     assert.match(await run('status'), new RegExp(`new\\s+address\\s+→ ${command}\n`));

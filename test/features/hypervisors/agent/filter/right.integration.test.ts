@@ -204,7 +204,7 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.drops(1, arp('10.9.0.2'));
   });
 
-  it('the port filter drops no packets if the agent has lost its cache, the service is too old, or a backup has just been restored', async (t) => {
+  it('the port filter drops no packets if the agent has lost its cache, the service names no ranges to guard, or a backup has just been restored', async (t) => {
     const { host, wire, app } = await startLab(t);
     await host.stopAgent();
     rmSync(host.hv.settings.state_dir, { recursive: true });
@@ -215,12 +215,12 @@ describe('the port filter and a guest that is right', { skip: missingLab(), conc
     await wire.passes(2, arp('10.9.0.3'));
 
     const report = app.hosts.report.bind(app.hosts);
-    const older = t.mock.method(app.hosts, 'report', (scope, agent, body) =>
+    const unguarded = t.mock.method(app.hosts, 'report', (scope, agent, body) =>
       report(scope, agent, { ...body, filter: undefined }),
     );
     await host.startAgent();
     await eventuallyInLab(() => wire.passes(2, arp('10.9.0.3'), FREE, routerAdvertisement()));
-    older.mock.restore();
+    unguarded.mock.restore();
 
     const origin = { at: app.clock.now, actor: 'test', request_id: 'restore' };
     app.reducers.apply({
