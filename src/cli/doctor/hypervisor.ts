@@ -14,7 +14,7 @@ import { reportedProblem } from '../../api/values/released-sentences.ts';
 import { ApiError, type Network } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setup/agent-status.ts';
-import { withholdsHostNames } from '../setup/dnsmasq-config.ts';
+import { withholdsHostNames } from '../setup/outdated/dnsmasq-config.ts';
 import { findPortConflict } from '../setup/dnsmasq-ports.ts';
 import { dnsmasqUnit, isDnsmasqRunning } from '../setup/dnsmasq.ts';
 import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';

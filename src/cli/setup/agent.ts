@@ -6,7 +6,7 @@ import {
   serversOf,
 } from '../../features/hypervisors/agent/settings.ts';
 import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from './agent-status.ts';
-import { hasDedicatedDomain } from './dnsmasq-config.ts';
+import { hasDedicatedDomain } from './domain.ts';
 import { changedAt, jsonText, readTextIfExists, writeSteps } from './files.ts';
 import { poll } from './poll.ts';
 import type { Programs } from './programs.ts';

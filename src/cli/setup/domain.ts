@@ -1,12 +1,15 @@
 // `--domain` on a repeated setup, and `--dedicated-domain`. A dedicated domain contains only VMs, so dnsmasq answers for all of it, and
 // other resolvers can forward it without a loop: the host's for a libvirt network (libvirt/resolved.ts), and the router's for a bridge.
+import { join } from 'node:path';
 import type { Binding } from '../../features/hypervisors/agent/settings.ts';
+import { localDomainIn } from '../../features/hypervisors/dnsmasq/format.ts';
 import type { Client, Network } from '../../client/client.ts';
 import { changeLabels, markOf } from '../../core/own-labels.ts';
 import { dnsName } from '../../base/net/host-name.ts';
 import { isInRanges } from '../../base/net/range.ts';
 import { flagError, type Input } from '../parse/input.ts';
 import { guestSettings } from './bridge.ts';
+import { readTextIfExists } from './files.ts';
 import { readHostInterfaces } from '../../base/linux/links.ts';
 import { findNetwork, withCurrentCidrs } from './networks.ts';
 import type { Programs } from './programs.ts';
@@ -166,4 +169,9 @@ export async function routerLinesOf(segment: SetupSegment, programs: Programs): 
   const own = addresses.find(({ ip }) => isInRanges(cidrs, ip)) ?? addresses[0];
   if (!own) return [];
   return [`server=/${domain}/${own.ip}`, `rebind-domain-ok=/${domain}/`, `dhcp-option=option:domain-search,${domain}`];
+}
+
+/** Whether ippool.conf has the binding's dedicated domain, or has none if the binding has none. */
+export function hasDedicatedDomain({ dnsmasq: folder, dedicated_domain }: Binding): boolean {
+  return localDomainIn(readTextIfExists(join(folder, 'ippool.conf'))) === dedicated_domain;
 }

@@ -5,8 +5,8 @@
  *
  * A `SetupSegment` (record.ts) is a bridge whose VMs get their addresses from ippool; it becomes a binding in the agent's settings. plan.ts
  * assembles the steps for all segments, and undo.ts and upgrade.ts plan their removal and upgrade. libvirt/ and proxmox/ implement
- * `Hypervisor`, adoption/ lets existing VMs keep their addresses, join/ joins a remote service, and server/ opens this host's service to
- * other hosts.
+ * `SetupHypervisor`, adoption/ lets existing VMs keep their addresses, join/ joins a remote service, server/ opens this host's service to
+ * other hosts, and outdated/ recognizes and converts what earlier releases have installed.
  */
 
 import { hypervisorOf } from '../../features/hypervisors/agent/settings.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readTextIfExists, rewriteFile, writeSetupFile } from './files.ts';
 import { installedProgram, isPackaged, LOCAL, repointingSteps, withPackagePaths } from './installation.ts';
 import type { Programs } from './programs.ts';
-import { isReleasedUnit } from './released-units.ts';
+import { isReleasedUnit } from './outdated/released-units.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';
 
 const FOLDER = '/etc/systemd/system';

@@ -14,7 +14,7 @@ import { plural } from '../../../base/plural.ts';
 import { parseNetworkXml } from '../../../base/linux/libvirt/definition.ts';
 import { flagError, type Input } from '../../parse/input.ts';
 import { bridgeNotes, bridgeSegment, guestSettings } from '../bridge.ts';
-import { configUpgradeSteps } from '../dnsmasq-config.ts';
+import { configUpgradeSteps } from '../outdated/dnsmasq-config.ts';
 import { isDnsmasqRunning, needsRestart } from '../dnsmasq.ts';
 import { readTextIfExists } from '../files.ts';
 import type { SetupHypervisor } from '../hypervisor.ts';

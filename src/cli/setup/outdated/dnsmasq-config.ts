@@ -1,12 +1,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Binding } from '../../features/hypervisors/agent/settings.ts';
-import { configurationOf } from '../../features/hypervisors/dnsmasq/configuration.ts';
-import { includeLine, localDomainIn, serversFileLine } from '../../features/hypervisors/dnsmasq/format.ts';
-import { defaultPidFile, findDnsmasq } from '../../features/hypervisors/dnsmasq/process.ts';
-import { tagsText } from '../../features/hypervisors/dnsmasq/tags.ts';
-import { readTextIfExists, writeSetupFile } from './files.ts';
-import type { SetupStep } from './steps.ts';
+import type { Binding } from '../../../features/hypervisors/agent/settings.ts';
+import { configurationOf } from '../../../features/hypervisors/dnsmasq/configuration.ts';
+import { includeLine, serversFileLine } from '../../../features/hypervisors/dnsmasq/format.ts';
+import { defaultPidFile, findDnsmasq } from '../../../features/hypervisors/dnsmasq/process.ts';
+import { tagsText } from '../../../features/hypervisors/dnsmasq/tags.ts';
+import { readTextIfExists, writeSetupFile } from '../files.ts';
+import type { SetupStep } from '../steps.ts';
 
 // Updates an ippool.conf that an earlier release has written. The agent puts off that update while it can, because the update needs a
 // restart of dnsmasq, which only setup may do.
@@ -22,11 +22,6 @@ export function withholdsHostNames({ dnsmasq: folder }: Binding): boolean {
   return readdirSync(options).some(
     (name) => name.startsWith('ippool-') && NAME_OPTION.test(readTextIfExists(join(options, name)) ?? ''),
   );
-}
-
-/** Whether ippool.conf has the binding's dedicated domain, or has none if the binding has none. */
-export function hasDedicatedDomain({ dnsmasq: folder, dedicated_domain }: Binding): boolean {
-  return localDomainIn(readTextIfExists(join(folder, 'ippool.conf'))) === dedicated_domain;
 }
 
 /**
