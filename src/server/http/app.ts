@@ -1,4 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import Koa from 'koa';
 import type { AppOptions } from './app-options.ts';
 import { anonymous } from './access.ts';
@@ -65,7 +64,7 @@ import { sightingHandlers } from './routes/sightings.ts';
 import { vmHandlers } from './routes/vms.ts';
 import { webhookHandlers } from './routes/webhooks.ts';
 import { whyHandlers } from './routes/why.ts';
-import { type Refuse, createRefuser } from './send.ts';
+import { type Refuse, type RequestHandler, createRefuser } from './send.ts';
 import { Templates } from './requests/templates.ts';
 import { unrouted } from './unrouted.ts';
 
@@ -81,7 +80,7 @@ import { unrouted } from './unrouted.ts';
 export type { AppOptions };
 
 /** The request listener of the server: the load limits, followed by the Koa application. */
-export function createHandler(options: AppOptions): (request: IncomingMessage, response: ServerResponse) => unknown {
+export function createHandler(options: AppOptions): RequestHandler {
   const handler = createApp(options).callback();
   if (!options.load) return paceAgents(handler);
 

@@ -7,6 +7,8 @@ import { JSON_TYPE } from './respond.ts';
 
 // Sends responses directly through Node, for requests that bypass Koa.
 
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => unknown;
+
 export function sendJson(response: ServerResponse, status: number, headers: OutgoingHttpHeaders, body: object): void {
   if (response.destroyed) return;
   const text = JSON.stringify(body);

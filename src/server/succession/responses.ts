@@ -1,17 +1,14 @@
 // What a service says over HTTP about its rank, and after it has stepped down.
 import type { KeyObject } from 'node:crypto';
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Liveness } from '../../api/schema.ts';
 import { RANK_HEADER } from '../../api/values/succession.ts';
 import { PoolError } from '../../base/errors.ts';
 import { RequestIds } from '../http/request-id.ts';
 import { JSON_TYPE } from '../http/respond.ts';
-import { createRefuser, sendJson } from '../http/send.ts';
+import { createRefuser, type RequestHandler, sendJson } from '../http/send.ts';
 import type { Successor } from './file.ts';
 import { CHALLENGE_HEADER, PROOF_HEADER, prove, type SuccessionStatement } from './proof.ts';
 import { replacedError } from './watch.ts';
-
-export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 /** Adds the service's rank to every response of a handler, and its proof to a liveness probe that asks for it. */
 export function announcing(

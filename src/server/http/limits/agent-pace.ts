@@ -1,7 +1,6 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 import { deferSlices, nextSlice } from '../../../base/timing/time-slicer.ts';
-
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
+import type { RequestHandler } from '../send.ts';
 
 const REPORT = /^\/api\/v1\/hosts\/[^/]+$/;
 const FEED_OR_DETAILS = /^\/api\/v1\/hosts\/[^/]+\/(?:feed|sightings|guests)$/;
@@ -19,7 +18,7 @@ const MAX_DEFERRAL_MS = 50;
  *
  * @param now returns milliseconds since any fixed time
  */
-export function paceAgents(handler: Handler, now = (): number => performance.now()): Handler {
+export function paceAgents(handler: RequestHandler, now = (): number => performance.now()): RequestHandler {
   const waiting = new Map<ServerResponse, () => void>();
   let lastSliceAt = 0;
 

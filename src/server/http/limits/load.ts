@@ -1,10 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { PoolError } from '../../../base/errors.ts';
 import { PROBE } from '../origin.ts';
-import type { Refuse } from '../send.ts';
+import type { Refuse, RequestHandler } from '../send.ts';
 import { CallerQueue } from './caller-queue.ts';
-
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 export interface LoadBounds {
   /** Maximum number of requests that are served at the same time. A request with a large body counts as several. */
@@ -54,7 +52,7 @@ interface Waiting {
  * A caller that already has an active request gets at most half of the capacity that other callers leave free, so that its slow requests
  * cannot lock them out.
  */
-export function bounded(handler: Handler, refuse: Refuse, bounds = LOAD_BOUNDS): Handler {
+export function bounded(handler: RequestHandler, refuse: Refuse, bounds = LOAD_BOUNDS): RequestHandler {
   const queues = [new CallerQueue<Waiting>(), new CallerQueue<Waiting>(), new CallerQueue<Waiting>()] as const;
   const activeOf = new Map<string, number>();
   let active = 0;

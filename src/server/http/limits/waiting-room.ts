@@ -2,8 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { HEALTH_PATHS } from '../routes/health.ts';
 import { BODY_UNIT, weightOf } from './load.ts';
-
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
+import type { RequestHandler } from '../send.ts';
 
 /** How long a request waits for loading to end. The generic hook gives up on an attempt after five seconds. */
 export const MAX_WAIT_MS = 4000;
@@ -17,7 +16,7 @@ const AGENT_PATH = /^\/api\/v1\/hosts\/[^/]+(?:$|\/(?:feed|forced-starts|guests|
  * has waited too long, goes to the handler, which refuses it with 503.
  */
 export class WaitingRoom {
-  readonly #handler: Handler;
+  readonly #handler: RequestHandler;
   readonly #probes: ReadonlySet<string>;
   /** The waiting requests in their order of arrival, each as the function that passes it on to the handler. */
   readonly #waiting = new Set<() => void>();
@@ -25,12 +24,12 @@ export class WaitingRoom {
   #state: 'holding' | 'releasing' | 'open' = 'holding';
 
   /** @param probes paths that never wait, besides {@link HEALTH_PATHS} */
-  constructor(handler: Handler, probes: readonly string[] = []) {
+  constructor(handler: RequestHandler, probes: readonly string[] = []) {
     this.#handler = handler;
     this.#probes = new Set([...HEALTH_PATHS, ...probes]);
   }
 
-  readonly handle: Handler = (request, response) => {
+  readonly handle: RequestHandler = (request, response) => {
     if (this.#state === 'open' || !this.#canWait(request)) return this.#handler(request, response);
     this.#hold(request, response);
     return undefined;

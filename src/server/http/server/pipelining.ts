@@ -1,7 +1,5 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
+import type { RequestHandler } from '../send.ts';
 
 /**
  * The maximum number of pipelined requests on one connection. The limit is needed because Node keeps reading requests as long as no
@@ -14,7 +12,7 @@ export const MAX_PIPELINED = 256;
  * if the client disconnects, it never emits `close` on responses that still wait for the connection. Whatever they hold, such as
  * a share of the load or an event stream, would never be released.
  */
-export function oneAtATime(handler: Handler): (request: IncomingMessage, response: ServerResponse) => void {
+export function oneAtATime(handler: RequestHandler): RequestHandler {
   const waiting = new WeakMap<Socket, { count: number }>();
   return (request, response) => {
     if (response.socket) {

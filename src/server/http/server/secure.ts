@@ -1,10 +1,9 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Server, ServerOptions } from 'node:https';
 import type { Socket } from 'node:net';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
 import { PoolError } from '../../../base/errors.ts';
 import { PROBE } from '../origin.ts';
-import type { Refuse } from '../send.ts';
+import type { Refuse, RequestHandler } from '../send.ts';
 
 /** The server's certificate, whose files may be replaced while the server runs. config/ and auto-tls/ implement this interface. */
 export interface Certificate {
@@ -22,8 +21,6 @@ export interface SecureOptions {
   /** How often the files are checked for changes, in milliseconds. */
   readonly checkMs?: number;
 }
-
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
 
 const CHECK_MS = 1_000;
 const HANDSHAKE_MS = 5_000;
@@ -70,7 +67,7 @@ export function secureServer(options: ServerOptions, { certificate, log, checkMs
  * Refuses requests on connections without a client certificate from a trusted CA. The TLS handshake accepts such connections, so that the
  * client gets a readable error, and so that probes work: kubelet and a container's health check have no certificate.
  */
-export function requireCertificate(server: Server, handler: Handler, refuse: Refuse): Handler {
+export function requireCertificate(server: Server, handler: RequestHandler, refuse: Refuse): RequestHandler {
   const certified = new WeakSet<Socket>();
   server.on('secureConnection', (socket: TLSSocket) => {
     // `authorized` alone is not enough: it is also true for a session that was begun without a certificate and is resumed.

@@ -1,4 +1,4 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../../base/errors.ts';
 import { browserHeaders } from '../browser.ts';
@@ -7,7 +7,7 @@ import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
 import { REQUEST_ID_HEADER, RequestIds } from '../request-id.ts';
 import { plainSocket, requireCertificate, type SecureOptions, secureServer } from './secure.ts';
-import { createRefuser } from '../send.ts';
+import { createRefuser, type RequestHandler } from '../send.ts';
 import { bindSocket } from './socket.ts';
 
 /** Limits that disconnect slow clients, so that they can neither occupy connections nor delay a shutdown. Times are in milliseconds. */
@@ -41,7 +41,7 @@ export interface ListenOptions {
 
 /** Listens for HTTP/1.1 over TCP, or over TLS. Port 0 selects a free port. @throws PoolError `listen_failed` */
 export async function listen(
-  handler: Handler,
+  handler: RequestHandler,
   host: string,
   port: number,
   options: ListenOptions = {},
@@ -63,16 +63,14 @@ export async function listen(
  *
  * @throws PoolError `listen_failed`
  */
-export async function listenOnSocket(handler: Handler, path: string): Promise<RunningServer> {
+export async function listenOnSocket(handler: RequestHandler, path: string): Promise<RunningServer> {
   const { server, connections } = serverOf(handler, {});
   await bindSocket(server, path);
   return { url: `unix:${path}`, close: () => drain(server, connections) };
 }
 
-type Handler = (request: IncomingMessage, response: ServerResponse) => unknown;
-
 function serverOf(
-  handler: Handler,
+  handler: RequestHandler,
   { stalledMs = STALLED_MS, mostConnections = MAX_CONNECTIONS, tls }: ListenOptions,
 ): { server: Server; connections: OpenConnections } {
   // The app refuses a missing Host and ignores Expect, so that all errors have the same format.
