@@ -2,6 +2,7 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { PoolError } from '../../../base/errors.ts';
 import { browserHeaders } from '../browser.ts';
+import { inBatches } from './batches.ts';
 import { closeIfStalled, MAX_CONNECTIONS, OpenConnections, pendingResponse } from './connections.ts';
 import { errorBody } from '../errors.ts';
 import { oneAtATime } from './pipelining.ts';
@@ -80,7 +81,7 @@ function serverOf(
   const server = secure ?? createServer(options);
   const isPublic = tls?.certificate.current.ca === undefined;
   const admitted = !secure || isPublic ? handler : requireCertificate(secure, handler, createRefuser(ids));
-  const respond = oneAtATime(admitted);
+  const respond = oneAtATime(inBatches(admitted));
   server.on('request', respond);
   server.on('checkExpectation', respond);
   server.on('connect', (_request, socket: Socket) =>
