@@ -98,10 +98,10 @@ export class Allocations {
     };
 
     try {
-      const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) => ({
-        ...decidePart(this.#core, part, undefined, origin),
-        takesOver: request.takesOver,
-      }));
+      const result = await this.#transactions.commit(scope, affected, (origin, _earmark, { part }) => {
+        const decision = decidePart(this.#core, part, undefined, origin);
+        return request.takesOver ? { ...decision, takesOver: true } : decision;
+      });
 
       // A caller with a join secret must not learn the address of another host's VM. This is checked here, because the policies do not run
       // for a request that changes nothing.
