@@ -6,6 +6,7 @@ import type { Middleware } from 'koa';
  * case-sensitive, because `Stats` is a valid ID of a VM.
  */
 export class RouteGroups {
+  /** By {@link groupOf}, and also by each declared path, so that a request without parameters needs no key. */
   readonly #routers = new Map<string, Router>();
 
   /** @param path such as `/api/v1/vms/{vm_id}` */
@@ -14,14 +15,15 @@ export class RouteGroups {
     if (group.includes('{')) throw new Error(`The third segment of ${path} must not be a parameter`);
     const router = this.#routers.get(group) ?? new Router({ sensitive: true });
     router.register(path.replaceAll(/\{(\w+)\}/g, ':$1'), [method], handle);
-    this.#routers.set(group, router);
+    this.#routers.set(group, router).set(path, router);
   }
 
   /** The middleware for the routes that have been added so far. */
   routes(): Middleware {
     const groups = new Map([...this.#routers].map(([group, router]) => [group, router.routes()]));
     return (ctx, next): unknown => {
-      const dispatch = groups.get(groupOf(ctx.path));
+      const { path } = ctx.request;
+      const dispatch = groups.get(path) ?? groups.get(groupOf(path));
       return dispatch ? dispatch(ctx, next) : next();
     };
   }
