@@ -79,9 +79,10 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
       child.kill('SIGKILL');
       reject(new Error(`the server was not ready after ${LIMIT_MS} ms: ${output.stdout}${output.stderr}`));
     }, LIMIT_MS);
-    child.stdout.on('data', () => {
+    child.stdout.on('data', function findUrl() {
       const found = (options.urlIn ?? readyUrl)(output.stdout);
       if (found === undefined) return;
+      child.stdout.off('data', findUrl);
       clearTimeout(late);
       resolve(found);
     });
