@@ -1,6 +1,5 @@
 // The kind of a reservation is normally inferred from its `reason`. A stored or exported reservation has a `kind` field only if that
-// inference would be wrong, as in the data of 1.2.0. Only this file interprets a reason, and its texts
-// must never change.
+// inference would be wrong, as in the data of 1.2.0. Only this file infers a kind, and its texts must never change.
 import { parseRange } from '../../../base/net/range.ts';
 import { DAY_SECONDS } from '../../../base/time-units.ts';
 
