@@ -17,6 +17,8 @@ export class Guest {
   readonly vm: Vm;
   /** The NICs that are plugged in. */
   readonly leases: Map<Nic, Lease | undefined>;
+  /** The addresses that a user has configured in it, besides those of DHCP. */
+  readonly configured: string[] = [];
   isPaused = false;
   #clock = 0;
 
@@ -30,12 +32,13 @@ export class Guest {
   }
 
   get addresses(): string[] {
-    return [...this.leases.values()].flatMap((lease) => lease?.ip ?? []);
+    return [...this.leases.values()].flatMap((lease) => lease?.ip ?? []).concat(this.configured);
   }
 
   copy(): Guest {
     const copy = new Guest(this.vm, []);
     for (const [nic, lease] of this.leases) copy.leases.set(nic, lease);
+    copy.configured.push(...this.configured);
     copy.#clock = this.#clock;
     return copy;
   }

@@ -97,7 +97,7 @@ async function playLibvirt(stage: Stage, routes: Routes, prepare?: (site: Site) 
   service.checkReplay();
 }
 
-async function runGuests(site: Site, checks: Checks): Promise<void> {
+export async function runGuests(site: Site, checks: Checks): Promise<void> {
   for (;;) {
     await site.stage.wait(TICK_MS);
     // A guest that has just resumed must be seen before a NAK can take its address.

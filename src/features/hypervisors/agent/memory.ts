@@ -35,7 +35,7 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   // Floating addresses are not tracked, because they can move to another VM at any time.
   const floating = view.vm.nics.flatMap(({ addresses }) => addresses.filter((address) => address.floating));
   const merged = (...lists: (readonly Remembered[])[]) => without(unique(lists.flat()), floating);
-  const foreign = foreignHolds(before, after);
+  const foreign = [...foreignHolds(before, after), ...promotedOf(before, after)];
   const images = after.images.map((image) => ({ ...image, addresses: merged(image.addresses, foreign) }));
   const had = mayBeLive(before) ? [...servedOf(before), ...before.retired] : [];
 
@@ -46,10 +46,10 @@ export function withMemory(before: VmRecord, after: VmRecord, hasHypervisor: boo
   const isPlugged = ({ mac }: Remembered) => mac === undefined || !news.removedMacs?.includes(mac);
   const served = servedOf(after);
   // Compare MACs too, because a NIC may still use an address that has moved to another NIC of the same VM.
-  const isRetired = (address: Remembered) => isPlugged(address) && !served.some((each) => isSameUse(address, each));
-  const marked = (address: Remembered) =>
-    isSecondOf(before, address) ? { ...address, isSecond: true as const } : address;
-  const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired).map(marked) : [];
+  const isServed = (address: Remembered) => served.some((each) => isSameUse(address, each));
+  // An address that may be static is listed even while it is served, so that the mark outlasts the NIC's other addresses.
+  const isRetired = (address: Remembered) => isPlugged(address) && (address.mayBeStatic ?? !isServed(address));
+  const retired = isLive(after) ? merged(after.retired, inherited, foreign).filter(isRetired) : [];
   const inUse = mayBeLive(after) ? [...served, ...retired] : [];
   const unchecked = hasHypervisor ? merged(after.unchecked, without([...had, ...foreign], inUse)) : [];
   const lastRun = after.lastRun && merged(after.lastRun, isLive(after) ? inUse : []);
@@ -174,6 +174,18 @@ function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
 }
 
 /**
+ * Returns the second addresses that have become their NIC's first. The service offers a NIC only one address of each network, so this host
+ * has not served them before, but any guest or image of the VM may have them.
+ */
+function promotedOf({ view, dhcp }: VmRecord, after: VmRecord): Remembered[] {
+  const promoted = without(after.dhcp.filter(isGuarded), dhcp).filter(
+    (entry) =>
+      isAllocated(view, entry) && dhcp.some((first) => first.network === entry.network && competes(first, entry)),
+  );
+  return promoted.map(({ vrf, ip, mac }) => ({ vrf, ip, mac, mayBeStatic: true }));
+}
+
+/**
  * Returns the former addresses of NICs that have been plugged in again. Plugging a NIC into a bridge calls no hook, so it may have leased
  * its former address before dnsmasq forgot it.
  */
@@ -187,12 +199,13 @@ function recentOf(record: VmRecord): Remembered[] {
 }
 
 function servedOf({ dhcp }: VmRecord): Remembered[] {
-  return dhcp.filter(isGuarded).map(({ vrf, ip, mac }) => ({ vrf, ip, mac }));
-}
-
-/** DHCP gives a NIC only the first of its addresses of one family. */
-function isSecondOf({ dhcp }: VmRecord, address: Remembered): boolean {
-  return dhcp.some((entry) => isSameUse(entry, address) && dhcp.find((each) => competes(each, entry)) !== entry);
+  const guarded = dhcp.filter(isGuarded);
+  return guarded.map((entry) => {
+    const { vrf, ip, mac } = entry;
+    // DHCP gives a NIC only one address of each family, and which one depends on the guest's past leases.
+    const hasRival = guarded.some((other) => other.ip !== ip && competes(other, entry));
+    return { vrf, ip, mac, ...(hasRival && { mayBeStatic: true }) };
+  });
 }
 
 function addressesOf(images: readonly Image[]): Remembered[] {
@@ -209,7 +222,9 @@ function isSameUse(a: Remembered, b: Remembered): boolean {
 }
 
 function isSame(a: readonly Remembered[], b: readonly Remembered[]): boolean {
-  return a.length === b.length && a.every((address) => b.some((other) => isSameUse(address, other)));
+  const isIn = (address: Remembered) =>
+    b.some((other) => isSameUse(address, other) && address.mayBeStatic === other.mayBeStatic);
+  return a.length === b.length && a.every(isIn);
 }
 
 function without<T extends VrfAddress>(all: readonly T[], others: readonly VrfAddress[]): T[] {
@@ -218,16 +233,16 @@ function without<T extends VrfAddress>(all: readonly T[], others: readonly VrfAd
 
 /**
  * Removes duplicates, so that an address is listed once for each NIC that may have it. The last duplicate wins, so an address that is added
- * again is a different object for callers that compare by identity. A duplicate without a MAC takes the MAC of another.
+ * again is a different object for callers that compare by identity. A duplicate takes the MAC and `mayBeStatic` from the others.
  */
 function unique(all: readonly Remembered[]): Remembered[] {
   const byKey = new Map<string, Remembered>();
   for (const address of all) {
     const mac = address.mac ?? all.find((each) => each.mac !== undefined && isSameUse(address, each))?.mac;
-    byKey.set(
-      `${addressKeyOf(address)} ${mac ?? ''}`,
-      mac === undefined || mac === address.mac ? address : { ...address, mac },
-    );
+    const key = `${addressKeyOf(address)} ${mac ?? ''}`;
+    const mayBeStatic = address.mayBeStatic ?? byKey.get(key)?.mayBeStatic;
+    const isComplete = mac === address.mac && mayBeStatic === address.mayBeStatic;
+    byKey.set(key, isComplete ? address : { ...address, mac, ...(mayBeStatic && { mayBeStatic }) });
   }
   return [...byKey.values()];
 }

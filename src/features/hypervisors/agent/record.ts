@@ -14,8 +14,8 @@ export interface VrfAddress {
 /** An address that a guest may have in its memory. The MAC is unknown if this host has never served the address. */
 export interface Remembered extends VrfAddress {
   readonly mac?: string | undefined;
-  /** Whether DHCP gave the NIC another address. The guest has then configured this one itself, so a renewal does not remove it. */
-  readonly isSecond?: true;
+  /** Whether the NIC has had another address too. The guest may then have configured this one itself, so a renewal does not remove it. */
+  readonly mayBeStatic?: true;
 }
 
 /** A copy of a guest's memory, from which it can resume. */
@@ -57,7 +57,7 @@ export interface VmRecord {
    * guest keeps.
    */
   readonly dhcp: readonly ServedEntry[];
-  /** Addresses that are not served, but that the running guest may still have. */
+  /** Addresses that the running guest may have even if they are not served. */
   readonly retired: readonly Remembered[];
   /** Addresses that may be in an image which the hypervisor has not reported yet. */
   readonly unchecked: readonly Remembered[];

@@ -1,3 +1,4 @@
+import { competes } from './entries.ts';
 import { addressKeyOf, type Remembered, type VmRecord } from './record.ts';
 
 /** The expiry of each lease of dnsmasq, by VRF and address. The values are only compared, to notice a renewal. */
@@ -11,13 +12,8 @@ export class Renewals {
    */
   readonly #first = new WeakMap<readonly Remembered[], Map<string, string>>();
 
-  /**
-   * Returns the retired addresses that the guest has provably given up.
-   *
-   * @param hasUnservedNic whether the guest has a NIC that this host does not serve. Such a NIC renews no lease here, and may have any
-   * address whose MAC is unknown
-   */
-  givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries, hasUnservedNic = false): Remembered[] {
+  /** Returns the retired addresses that the guest has provably given up. */
+  givenUp({ state, retired, dhcp }: VmRecord, expiries: Expiries): Remembered[] {
     if (state !== 'running') return [];
     const first = this.#first.getOrInsertComputed(retired, () => new Map());
     // Only a changed expiry proves a renewal. A lease that appears may be an old one that an earlier read missed, because dnsmasq rewrites
@@ -28,14 +24,11 @@ export class Renewals {
       if (!first.has(addressKeyOf(entry))) first.set(addressKeyOf(entry), expiry);
       return first.get(addressKeyOf(entry)) !== expiry;
     });
-    return retired.filter(({ vrf, ip, mac, isSecond }) => {
-      if (isSecond || (mac === undefined && hasUnservedNic)) return false;
-      const successors = dhcp.filter(
-        (entry) => entry.vrf === vrf && entry.ip.includes(':') === ip.includes(':') && (mac ?? entry.mac) === entry.mac,
-      );
-      // A NIC with several addresses has a lease for only one of them.
-      const renewedMacs = successors.filter((entry) => renewed.includes(entry)).map((entry) => entry.mac);
-      return successors.length > 0 && successors.every((entry) => renewedMacs.includes(entry.mac));
-    });
+    return retired.filter((address) => isLeased(address) && renewed.some((entry) => competes(entry, address)));
   }
+}
+
+/** Whether a guest can have an address only from DHCP. Without a MAC, this host has never served the address, and cannot tell. */
+export function isLeased(address: Remembered): address is Remembered & { readonly mac: string } {
+  return address.mac !== undefined && !address.mayBeStatic;
 }

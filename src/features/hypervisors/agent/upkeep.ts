@@ -12,10 +12,9 @@ import { withoutRetired } from './memory.ts';
 import type { ServiceReconciler } from './reconciler.ts';
 import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
-import { Renewals } from './renewals.ts';
+import { isLeased, Renewals } from './renewals.ts';
 import type { HostState, Reporter } from './reporter.ts';
 import type { AgentFolder } from './state-folder.ts';
-import type { UnservedNics } from './unserved-nics.ts';
 
 /** How often unfinished work is retried; milliseconds. */
 const UPKEEP_MS = 2000;
@@ -33,7 +32,6 @@ interface UpkeepOptions {
   readonly gate: StartGate;
   readonly claims: Claims;
   readonly forced: ForcedReporter;
-  readonly unservedNics: UnservedNics;
   readonly log: TextLog;
   readonly state: () => HostState;
   /** Milliseconds since 1970. */
@@ -89,18 +87,14 @@ export class Upkeep {
 
   /** Drops the unguarded addresses that have expired, and the retired ones that a guest has given up. It needs no service. */
   async #dropEnded(): Promise<void> {
-    const { book, records, unservedNics, now } = this.#options;
+    const { book, records, now } = this.#options;
     for (const record of records.all.filter(({ dhcp }) => dhcp.some((entry) => isOver(entry, now())))) {
       await records.change(record.id, (current) => withEntries(current, now()));
     }
-    const retiring = records.all.filter(({ retired }) => retired.length > 0);
+    const retiring = records.all.filter(({ retired }) => retired.some(isLeased));
     if (retiring.length === 0 || !records.areChecked) return;
-    const unserved = new Set(unservedNics.all?.map(({ vm_id }) => vm_id));
     const expiries = new Map(book.segments.flatMap((segment) => segment.expiries()));
-    const ended = retiring.map((record) => ({
-      record,
-      givenUp: this.#renewals.givenUp(record, expiries, unserved.has(record.id)),
-    }));
+    const ended = retiring.map((record) => ({ record, givenUp: this.#renewals.givenUp(record, expiries) }));
     for (const { record, givenUp } of ended.filter((each) => each.givenUp.length > 0)) {
       await records.change(record.id, (current) =>
         current.retired === record.retired ? withoutRetired(current, givenUp) : current,

@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { withMemory } from '../../../../src/features/hypervisors/agent/memory.ts';
+import {
+  withImages,
+  withMemory,
+  withResumedImage,
+  withRun,
+  withSavedImage,
+} from '../../../../src/features/hypervisors/agent/memory.ts';
 import { newRecord, type VmRecord } from '../../../../src/features/hypervisors/agent/record.ts';
 import { Renewals } from '../../../../src/features/hypervisors/agent/renewals.ts';
 import { parseExpiries } from '../../../../src/features/hypervisors/dnsmasq/leases.ts';
@@ -26,20 +32,11 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
-  it("if a running guest's previous address may be on a NIC that the agent does not serve, DHCP renewals do not free that address", () => {
+  it('no renewal frees an address that this host has never served, because the guest may have configured it itself', () => {
     const renewals = new Renewals();
     const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });
-    renewals.givenUp(record, leases('1', '1'), true);
-    assert.deepEqual(renewals.givenUp(record, leases('2', '2'), true), [OLD]);
-  });
-
-  it("if the agent cannot tell which NIC had a guest's old address, it frees the address only after every NIC has renewed its DHCP lease", () => {
-    const renewals = new Renewals();
-    const record = recordOf({ ...OLD, mac: undefined });
-    const counts = [leases('1', '1'), leases('2', '1'), leases('2', '2')].map(
-      (each) => renewals.givenUp(record, each).length,
-    );
-    assert.deepEqual(counts, [0, 0, 1]);
+    renewals.givenUp(record, leases('1', '1'));
+    assert.deepEqual(renewals.givenUp(record, leases('2', '2')), [OLD]);
   });
 
   it("if a NIC's address is replaced by two new addresses, a DHCP renewal of either new address frees the replaced address", () => {
@@ -50,22 +47,57 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(twice, leases('2')), [OLD]);
   });
 
-  it("a renewal frees a NIC's released first address, but not its second one, which the guest has configured itself", () => {
-    const dhcp = ['10.0.1.0', '10.0.1.1'].map((ip) => ({ vrf: 'default', ip, mac: 'a', guarded: true }));
-    const before = { ...recordOf(), dhcp };
-    const freedIfKeeping = (kept: object) => {
-      const renewals = new Renewals();
-      const record = withMemory(before, { ...before, dhcp: [kept] }, true);
-      renewals.givenUp(record, leases('1', '1'));
-      return renewals.givenUp(record, leases('2', '2')).map(({ ip }) => ip);
-    };
-    assert.deepEqual(dhcp.map(freedIfKeeping), [[], ['10.0.1.0']]);
-  });
-
   it('the agent reads lease expiry times from the lease files of both dnsmasq and libvirt', () => {
     const json = '[{"ip-address":"10.0.1.0","mac-address":"52:54:00:00:00:01","expiry-time":17}]';
     for (const text of [json, '17 52:54:00:00:00:01 10.0.1.0 * *\nduid 00:01\n18 52:54:00:00:00:02 10.0.1.1']) {
       assert.deepEqual([...parseExpiries(text)], [['10.0.1.0', '17']]);
     }
   });
+});
+
+describe('a NIC with addresses in two networks', () => {
+  const [first, second, third] = [0, 1, 2].map((index) => ({
+    vrf: 'default',
+    ip: `10.0.1.${index}`,
+    network: `10.0.1.${index}/32`,
+    mac: 'a',
+    guarded: true,
+  }));
+  type Step = (record: VmRecord) => VmRecord;
+  const serve =
+    (...dhcp: object[]) =>
+    (record: VmRecord) =>
+      ({ ...record, dhcp }) as VmRecord;
+  const stop: Step = (record) => ({ ...record, state: 'stopped' });
+  const start: Step = (record) => ({ ...record, state: 'running' });
+  const list =
+    (...names: VmRecord['images']) =>
+    (record: VmRecord) =>
+      withImages(record, names, record.unchecked);
+  const snapshot = list({ kind: 'snapshot', name: 's1', addresses: [] });
+
+  const CASES: Record<string, Step[]> = {
+    'while the guest runs': [serve(first)],
+    'while the guest is saved': [stop, withSavedImage, serve(first), start],
+    'while the guest is in a file that the agent does not know': [stop, list(), serve(first), withResumedImage, start],
+    'before the guest is saved': [serve(first), stop, withSavedImage, start],
+    'before a revert to a snapshot': [snapshot, stop, snapshot, serve(first), start],
+    'after DHCP has served it': [serve(second), serve(third)],
+    'although it is the older one, and the guest leases the newer one': [serve(second, first), serve(first)],
+  };
+
+  for (const [when, steps] of Object.entries(CASES)) {
+    it(`no renewal frees a second address that is released ${when}`, () => {
+      const record = [withRun, ...steps].reduce(
+        (before, step) => withMemory(before, step(before), true),
+        serve(first, second)(recordOf()),
+      );
+      const renewals = new Renewals();
+      renewals.givenUp(record, leases('1', '1', '1'));
+
+      const isSecond = ({ ip }: { ip: string }) => ip === second.ip;
+      assert.ok(record.retired.some(isSecond));
+      assert.deepEqual(renewals.givenUp(record, leases('2', '2', '2')).filter(isSecond), []);
+    });
+  }
 });

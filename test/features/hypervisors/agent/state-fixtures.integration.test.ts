@@ -137,7 +137,7 @@ it("the agent remembers that a held address was a NIC's second one, and only suc
   t.after(() => folder.close());
   const [record] = folder.readVms();
   assert.deepEqual(
-    record.retired.map(({ ip, isSecond }) => [ip, isSecond]),
+    record.retired.map(({ ip, mayBeStatic }) => [ip, mayBeStatic]),
     [['10.9.0.4', true]],
   );
 
