@@ -4,14 +4,15 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { eventually } from '../../../support/until.ts';
 import { startLan } from './service.ts';
-import { Hypervisor, macOf } from './site.ts';
+import { Hypervisor, macOf, withoutProcess } from './site.ts';
 
 const line = (vm: number, ip: string) => `${macOf(vm)},id:*,${ip}`;
 
 /** A host on which `vm1` runs, at 10.9.0.2. */
-async function start(t: TestContext) {
+async function start(t: TestContext, options: { dnsmasqOf?: typeof withoutProcess } = {}) {
   const site = await startLan(t);
-  const hostOf = async (name: string) => new Hypervisor(t, name, site.url, { token: await site.tokenOf(name) }).start();
+  const hostOf = async (name: string) =>
+    new Hypervisor(t, name, site.url, { ...options, token: await site.tokenOf(name) }).start();
   const hv = await hostOf('hv1');
   await hv.boot(1);
   const serves = (...lines: string[]) => eventually(() => assert.deepEqual(hv.lines('dhcp'), lines));
@@ -80,7 +81,7 @@ describe('an agent', () => {
   });
 
   it("an agent serves a renumbered VM's new address, and keeps the old address blocked until the guest stops", async (t) => {
-    const { app, admin, hv, serves, holds } = await start(t);
+    const { app, admin, hv, serves, holds } = await start(t, { dnsmasqOf: withoutProcess });
     await admin.networks.add({
       name: 'next',
       cidr: '10.10.0.0/24',
@@ -92,7 +93,8 @@ describe('an agent', () => {
     await app.renumberingJob.run();
     assert.equal(await hv.boot(2), '10.10.0.3');
     await serves(line(1, '10.9.0.2'), line(2, '10.10.0.3'));
-    await admin.renumberings.confirm('lan', ['vm1']);
+    // The service refuses until the agent has reported that it serves the new network.
+    await eventually(() => admin.renumberings.confirm('lan', ['vm1']));
     await serves(line(1, '10.10.0.2'), line(2, '10.10.0.3'));
     await eventually(() => assert.deepEqual(hv.lines('hosts'), ['10.10.0.2 web1', '10.10.0.3 web2']));
     await holds(1);
