@@ -21,7 +21,7 @@ export interface LoadedBackup extends BackupFacts {
   readonly file: string;
   readonly reducers: Reducers;
   readonly summary: StateSummary;
-  /** Events that were applied to the state after the file was loaded, and that the restored history must end with. */
+  /** The events that the restored history must end with. The state already shows their effects. */
   readonly later?: readonly DomainEvent[];
 }
 

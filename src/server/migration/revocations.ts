@@ -1,40 +1,55 @@
-// A restore would make every secret valid again that was withdrawn after the backup. This file takes those withdrawals from the data that
-// the restore replaces. Only its history proves one: a token may also be missing there because that data is older than the backup.
-import { existsSync } from 'node:fs';
+// A restore would make every secret valid again that was withdrawn after the backup. This file takes those withdrawals from later data of
+// the same site. Its history names them. If that has expired, its state still shows them, but only once it is clear that the data has had
+// the token: one may also be missing because the data is older than the backup, or comes from an older one.
 import { PoolError } from '../../base/errors.ts';
 import { hasLastingAdmin, isLastingAdmin } from '../../core/access/decide.ts';
-import type { AccessEvent, TokenAdded } from '../../core/access/events.ts';
+import type { AccessEvent, TokenAdded, TokenEvent } from '../../core/access/events.ts';
 import { AccessReducer } from '../../core/access/reducer.ts';
-import { TokenTable } from '../../core/access/token-table.ts';
+import type { TokenTable } from '../../core/access/token-table.ts';
 import { readBackup } from '../../core/store/backup/read.ts';
-import { listFolder } from '../../core/store/journal/folder.ts';
+import type { History } from '../../core/store/history.ts';
 import { readUnlocked } from '../../core/store/journal/offline.ts';
-import type { Reducers } from '../../core/store/reducers.ts';
+import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
 import { latestChangeIn, type LoadedBackup } from './restore.ts';
 
-/** What the data that a restore replaces knows about access. */
-export interface ReplacedAccess {
+/** What a state knows about access. */
+interface AccessState {
   readonly tokens: TokenTable;
-  /** The revocations, rotations, and sign-outs in its history, oldest first. */
-  readonly withdrawals: readonly AccessEvent[];
+  /** The creation time of each network, by ID. It identifies a site even if all its tokens have changed. */
+  readonly networks: ReadonlyMap<string | undefined, number | undefined>;
+}
+
+interface AccessHistory {
+  /** The events with one of {@link TYPES}, oldest first. */
+  readonly events: readonly DomainEvent[];
+  /** The times of the oldest and the newest event of any type, in milliseconds since 1970. Absent if there is no history. */
+  readonly span?: { readonly from: number; readonly to: number } | undefined;
+}
+
+/** What the data that a restore replaces, or a later backup, knows about access. */
+export interface ReplacedAccess extends AccessState, AccessHistory {
+  readonly position: string;
+}
+
+/** Data of the backup's site. Without a history, only its position shows whether it is later than the backup. */
+interface Witness extends AccessState {
+  readonly events: readonly TokenEvent[];
+  readonly from: number;
+  readonly to: number;
 }
 
 interface KeptRevocations {
-  /** The events that were applied to the backup's state; see {@link LoadedBackup.later}. */
+  /** The events for the end of the restored history; see {@link LoadedBackup.later}. */
   readonly later: readonly AccessEvent[];
   /** What the user must know about them, in sentences without a full stop. */
   readonly notes: readonly string[];
 }
 
-const WITHDRAWALS: readonly string[] = ['token_revoked', 'token_rotated', 'signed_out'];
-const UNREADABLE =
-  'the replaced data is unreadable, so tokens that were revoked or rotated after the backup work again: revoke them';
-const UNKNOWN =
-  'tokens that were revoked or rotated after the backup work again: revoke them, or restore with --revocations-from a later backup';
+const TYPES: readonly string[] = ['token_added', 'token_revoked', 'token_rotated', 'network_added'];
+const UNSURE = 'tokens that were revoked or rotated after the backup may work again: revoke them';
 
 /**
- * Applies the later revocations, rotations, and sign-outs of the replaced data to the state of a backup. Token IDs are random, so the data
- * of another site changes nothing.
+ * Applies the later revocations, rotations, and sign-outs of the replaced data to the state of a backup.
  *
  * @param source the replaced data, or its folder, which is not locked and stays as it is
  * @param named what a later backup knows, if the user has named one
@@ -44,39 +59,69 @@ export async function keepRevocations(
   source?: ReplacedAccess | string,
   named?: ReplacedAccess,
 ): Promise<KeptRevocations> {
-  const tokens = tokensIn(backup.reducers);
+  const state = accessIn(backup.reducers);
+  const { tokens } = state;
   const found =
     typeof source === 'string' ? await accessInFolder(source, backup.reducers).catch(() => undefined) : source;
-  const replaced = found && named ? combined(found, named) : (found ?? named);
-  if (!replaced) return { later: [], notes: tokens.isEmpty ? [] : [source === undefined ? UNKNOWN : UNREADABLE] };
-
+  const witnesses = [found, named]
+    .flatMap((data) => (data && isSameSite(data, state) ? witnessOf(data, backup) : []))
+    .sort((a, b) => a.to - b.to);
+  const since = witnesses.length > 0 ? await latestChangeIn(backup.file) : 0;
   const hadAdmin = hasLastingAdmin(tokens);
-  const events: AccessEvent[] = [];
+
+  const later = new Map<string, AccessEvent>();
+  const applied: AccessEvent[] = [];
   const keep = (event: AccessEvent) => {
-    if (tokens.violation(event) !== undefined) return;
+    const key = JSON.stringify(event);
+    if (later.has(key)) return;
+    // The history also keeps the withdrawals of tokens that this backup lacks, because a newer backup may be restored next.
+    const isValid = tokens.violation(event) === undefined;
+    if (isValid || event.at > since) later.set(key, event);
+    if (!isValid) return;
+
     tokens.apply(event);
     backup.reducers.apply(event);
-    events.push(event);
+    applied.push(event);
   };
 
-  const since = replaced.withdrawals.length > 0 ? await latestChangeIn(backup.file) : 0;
-  for (const event of replaced.withdrawals) if (isNews(event, tokens, since)) keep(event);
+  for (const witness of witnesses) {
+    for (const event of witness.events) {
+      if (event.type === 'token_revoked' || (event.type === 'token_rotated' && event.at >= since)) keep(event);
+    }
+    for (const token of entriesOf(tokens)) lostWithdrawalOf(token, witness, since).forEach(keep);
+    for (const event of witness.tokens.signOuts) {
+      if (event.at >= since && !tokens.signOuts.has(event.session)) keep(event);
+    }
+  }
+
+  const isSure = witnesses.some(
+    ({ to, tokens: known }) => to >= since && [...tokens].every(({ id }) => known.digestOf(id) === tokens.digestOf(id)),
+  );
+  const doubt =
+    (source ?? named) === undefined
+      ? `${UNSURE}, or restore with --revocations-from a later backup`
+      : `the data since the backup is missing or unreadable, so ${UNSURE}`;
+  const doubts = isSure || tokens.isEmpty ? [] : [doubt];
 
   // Without an admin nobody could create tokens, and without any token the service would ask for none.
-  if (hadAdmin && !hasLastingAdmin(tokens)) adminsToKeep(replaced.tokens, tokens).forEach(keep);
-  return { later: events, notes: notesOn(events) };
+  const newest = witnesses.at(-1);
+  if (newest && hadAdmin && !hasLastingAdmin(tokens)) adminsToKeep(newest.tokens, tokens).forEach(keep);
+  return { later: [...later.values()], notes: [...notesOn(applied), ...doubts] };
 }
 
 /** Reads data that was saved as a backup, as that of a cluster node is. @throws PoolError as {@link readBackup} */
-export async function accessInCopy({ file, reducers }: LoadedBackup): Promise<ReplacedAccess> {
-  const withdrawals: AccessEvent[] = [];
+export async function accessInCopy({ file, reducers, head }: LoadedBackup): Promise<ReplacedAccess> {
+  const events: DomainEvent[] = [];
+  let span: AccessHistory['span'];
   await readBackup(file, {
     history: (commits) => {
-      const events = commits.flatMap(([, each]) => each);
-      for (const event of events) if (WITHDRAWALS.includes(event.type)) withdrawals.push(event as AccessEvent);
+      for (const event of commits.flatMap(([, each]) => each)) {
+        if (event.at !== undefined) span = { from: span?.from ?? event.at, to: event.at };
+        if (TYPES.includes(event.type)) events.push(event);
+      }
     },
   });
-  return { tokens: tokensIn(reducers), withdrawals };
+  return { ...accessIn(reducers), position: head.position, events, span };
 }
 
 /**
@@ -84,45 +129,83 @@ export async function accessInCopy({ file, reducers }: LoadedBackup): Promise<Re
  *
  * @throws PoolError `usage`
  */
-export function requireLater({ head, counts }: LoadedBackup, restored: LoadedBackup): void {
-  const refusal = (text: string) =>
-    new PoolError('usage', `Nothing was restored: the backup in --revocations-from ${text}`, {
-      field: '--revocations-from',
-    });
-
-  if (Date.parse(head.created) < Date.parse(restored.head.created)) {
-    throw refusal('is older than the one to restore. Name a backup of the current data');
-  }
-  if (counts.history === 0) {
-    throw refusal('has no history, and so no revocations. Make one without --without-history');
-  }
-}
-
-/** Either copy may be the newer one, and may have lost early history. The tokens are those of the copy with the last withdrawal. */
-function combined(a: ReplacedAccess, b: ReplacedAccess): ReplacedAccess {
-  const lastOf = ({ withdrawals }: ReplacedAccess) => withdrawals.at(-1)?.at ?? 0;
-  const [older, newer] = lastOf(a) > lastOf(b) ? [b, a] : [a, b];
-  const keyOf = ({ type, at, name }: AccessEvent) => `${type} ${at} ${name}`;
-  const known = new Set(newer.withdrawals.map(keyOf));
-  const missing = older.withdrawals.filter((event) => !known.has(keyOf(event)));
-  return { tokens: newer.tokens, withdrawals: [...missing, ...newer.withdrawals].sort((x, y) => x.at - y.at) };
+export function requireLater({ head }: LoadedBackup, restored: LoadedBackup): void {
+  if (Date.parse(head.created) >= Date.parse(restored.head.created)) return;
+  const text =
+    'Nothing was restored: the backup in --revocations-from is older than the one to restore. Name a backup of the current data';
+  throw new PoolError('usage', text, { field: '--revocations-from' });
 }
 
 async function accessInFolder(dir: string, registry: Reducers): Promise<ReplacedAccess> {
-  const withdrawals: AccessEvent[] = [];
-  if (!existsSync(dir) || (await listFolder(dir)).journals.length === 0) {
-    return { tokens: new TokenTable(), withdrawals };
-  }
-
   const { reducers, origin } = await readUnlocked(dir, registry);
-  for await (const { event } of origin.history.search({ types: WITHDRAWALS })) withdrawals.push(event as AccessEvent);
-  return { tokens: tokensIn(reducers), withdrawals: withdrawals.reverse() };
+  // The state may be sound although the history is damaged.
+  const history = await readHistory(origin.history).catch(() => ({ events: [] }));
+  return { ...accessIn(reducers), position: origin.position, ...history };
 }
 
-/** @param since the time of the backup's last change */
-function isNews(event: AccessEvent, tokens: TokenTable, since: number): boolean {
-  if (event.type === 'signed_out') return event.at >= since && !tokens.signOuts.has(event.session);
-  return event.type === 'token_revoked' || event.at >= since;
+async function readHistory(history: History): Promise<AccessHistory> {
+  const from = (await firstOf(history.after()))?.events[0]?.at;
+  const to = (await firstOf(history.search({})))?.event.at;
+  const events = await Array.fromAsync(history.search({ types: TYPES }), ({ event }) => event);
+  return { events: events.reverse(), span: from === undefined || to === undefined ? undefined : { from, to } };
+}
+
+async function firstOf<T>(items: AsyncIterable<T>): Promise<T | undefined> {
+  for await (const item of items) return item;
+  return undefined;
+}
+
+/** Token IDs are random. A network proves nothing if the history shows its addition, because an import keeps its creation time. */
+function isSameSite({ tokens, networks, events }: ReplacedAccess, backup: AccessState): boolean {
+  const ids = [...Array.from(tokens, ({ id }) => id), ...events.filter(isTokenEvent).map(({ token }) => token)];
+  const added = new Map(events.map(({ network, at }) => [network, at]));
+  const isInherited = ([id, createdAt]: [string | undefined, number | undefined]) =>
+    backup.networks.get(id) === createdAt && (added.get(id) ?? createdAt) === createdAt;
+  return ids.some((id) => backup.tokens.byId(id)) || [...networks].some(isInherited);
+}
+
+function witnessOf({ events, span, position, ...state }: ReplacedAccess, { head }: LoadedBackup): Witness {
+  const time = position >= head.position ? Number.MAX_SAFE_INTEGER : 0;
+  return { ...state, events: events.filter(isTokenEvent), from: time, to: time, ...span };
+}
+
+/**
+ * Returns a withdrawal that only the state of the later data shows. Its time is unknown, so it gets the earliest that is possible.
+ *
+ * @param since the time of the backup's last change
+ */
+function lostWithdrawalOf(own: TokenAdded, { tokens, events, from }: Witness, since: number): TokenEvent[] {
+  const { token, name } = own;
+  const common = { token, name, at: since + 1, actor: 'ippool', request_id: 'restore' };
+  if (tokens.digestOf(token) === own.digest) return [];
+
+  const current = entriesOf(tokens).find((each) => each.token === token);
+  if (!current) {
+    const wasKnown = from > own.at || events.some((event) => event.type === 'token_added' && event.token === token);
+    return wasKnown ? [{ type: 'token_revoked', ...common }] : [];
+  }
+
+  const { digest, previous, people, join } = current;
+  const wasKnown = from > since || events.some((event) => 'digest' in event && event.digest === own.digest);
+  if (!wasKnown) return [];
+  return [
+    {
+      type: 'token_rotated',
+      ...common,
+      digest,
+      ...(previous && { previous }),
+      ...(people && { people }),
+      ...(join && { join }),
+    },
+  ];
+}
+
+function isTokenEvent(event: DomainEvent): event is DomainEvent & TokenEvent {
+  return 'token' in event;
+}
+
+function entriesOf(tokens: TokenTable): TokenAdded[] {
+  return tokens.snapshot().filter((event) => event.type === 'token_added');
 }
 
 function adminsToKeep(replaced: TokenTable, restored: TokenTable): TokenAdded[] {
@@ -130,17 +213,17 @@ function adminsToKeep(replaced: TokenTable, restored: TokenTable): TokenAdded[] 
   const ids = new Set(
     [...replaced].filter((token) => isLastingAdmin(token) && !taken.has(token.name)).map(({ id }) => id),
   );
-  return replaced
-    .snapshot()
-    .filter((event): event is TokenAdded => event.type === 'token_added' && ids.has(event.token));
+  return entriesOf(replaced).filter(({ token }) => ids.has(token));
 }
 
-function tokensIn(reducers: Reducers): TokenTable {
+function accessIn(reducers: Reducers): AccessState {
   const access = new AccessReducer();
-  for (const event of reducers.snapshot().events as Iterable<AccessEvent>) {
-    if (access.types.includes(event.type)) access.apply(event);
+  const networks = new Map<string | undefined, number | undefined>();
+  for (const event of reducers.snapshot().events) {
+    if (event.type === 'network_added') networks.set(event.network, event.at);
+    if ((access.types as string[]).includes(event.type)) access.apply(event as AccessEvent);
   }
-  return access.tokens;
+  return { tokens: access.tokens, networks };
 }
 
 function notesOn(events: readonly AccessEvent[]): string[] {

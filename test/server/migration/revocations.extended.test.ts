@@ -26,7 +26,13 @@ function folders(t: TestContext) {
       rotate: (name: string) => token('rotate', name, '--grace', '0'),
       revoke: (name: string) => run('token', 'revoke', name, '--db', dir),
       backUp: () => run('backup', file, '--db', dir),
-      restore: async () => (await run('restore', file, '--db', dir, '--replace')).replaceAll(/\s+/g, ' '),
+      restore: async (from = file) => (await run('restore', from, '--db', dir, '--replace')).replaceAll(/\s+/g, ' '),
+      /** Deletes the history so far, as its retention does. A restore puts all of it into one file. */
+      expire: async () => {
+        await run('backup', `${file}.all`, '--db', dir);
+        await run('restore', `${file}.all`, '--db', dir, '--replace');
+        for (const name of readdirSync(dir)) if (name.startsWith('history-')) rmSync(join(dir, name));
+      },
       /** Returns the status of a list for each secret. */
       statuses: async (...secrets: string[]) => {
         const service = await startService({ data: dir });
@@ -54,7 +60,9 @@ describe('restore --replace', () => {
     const later = await site.create('later', 'viewer');
 
     for (let round = 0; round < 2; round++) {
-      assert.match(await site.restore(), /stay revoked: leaver .* newer secrets: ci /);
+      const output = await site.restore();
+      assert.match(output, /stay revoked: leaver .* newer secrets: ci /);
+      assert.doesNotMatch(output, /work again/);
       assert.deepEqual(await site.statuses(kept, rotated, revoked, leaked, later), [200, 200, 401, 401, 401]);
     }
     await run('journal', 'verify', site.dir);
@@ -72,7 +80,7 @@ describe('restore --replace', () => {
     assert.deepEqual(await site.statuses(first, second), [401, 200]);
   });
 
-  it('an older copy of the site, another site, and a new folder take nothing from a backup', async (t) => {
+  it('an older copy of the site, another site, and a new folder take nothing from a backup, and the restore says that they cannot tell', async (t) => {
     const { folder } = folders(t);
     const [site, older, other] = ['site', 'older', 'other'].map(folder);
     await site.init();
@@ -88,7 +96,7 @@ describe('restore --replace', () => {
     await other.revoke('hv1');
 
     for (const target of [older, other, folder('new')]) {
-      assert.doesNotMatch(await target.restore(), /token/);
+      assert.match(await target.restore(), /work again: revoke them/);
       assert.deepEqual(await target.statuses(...secrets, outdated), [200, 200, 401]);
     }
   });
@@ -135,20 +143,97 @@ describe('restore --replace', () => {
     }
   });
 
-  it('a restore refuses to take revocations from a backup that cannot have them', async (t) => {
+  it('a restore refuses to take revocations from an older backup', async (t) => {
     const { folder, run, file } = folders(t);
     const [site, target] = ['site', 'target'].map(folder);
     await site.init();
     await run('backup', `${file}.earlier`, '--db', site.dir);
     await site.create('root', 'admin');
     await site.backUp();
-    await run('backup', `${file}.bare`, '--db', site.dir, '--without-history');
 
-    for (const [name, reason] of Object.entries({ earlier: /is older than/, bare: /has no history/ })) {
-      const { stderr } = await ippool(['restore', file, '--db', target.dir, '--revocations-from', `${file}.${name}`]);
-      assert.match(stderr.replaceAll(/\s+/g, ' '), reason);
-      assert.equal(existsSync(target.dir), false);
-    }
+    const { stderr } = await ippool(['restore', file, '--db', target.dir, '--revocations-from', `${file}.earlier`]);
+    assert.match(stderr.replaceAll(/\s+/g, ' '), /is older than/);
+    assert.equal(existsSync(target.dir), false);
+  });
+
+  for (const history of ['begins later', 'is empty']) {
+    it(`tokens stay revoked and rotated although the history of the later data ${history}`, async (t) => {
+      const { folder, run, file } = folders(t);
+      const [site, target] = ['site', 'target'].map(folder);
+      await site.init();
+      const kept = await site.create('root', 'admin');
+      const revoked = await site.create('leaver', 'admin');
+      const leaked = await site.create('ci', 'allocator');
+      await site.backUp();
+      await site.revoke('leaver');
+      const rotated = await site.rotate('ci');
+      await site.expire();
+      if (history !== 'is empty') await site.create('later', 'viewer');
+      await run('backup', `${file}.later`, '--db', site.dir);
+
+      await run('restore', file, '--db', target.dir, '--revocations-from', `${file}.later`);
+      assert.match(await site.restore(), /stay revoked: leaver .* newer secrets: ci /);
+      for (const { statuses } of [target, site]) {
+        assert.deepEqual(await statuses(kept, rotated, revoked, leaked), [200, 200, 401, 401]);
+      }
+    });
+  }
+
+  it('a token stays revoked although its history has expired and no token of the backup is left', async (t) => {
+    const site = folders(t).folder('site');
+    await site.init();
+    const first = await site.create('first', 'admin');
+    await site.backUp();
+    const second = await site.create('second', 'admin');
+    await site.revoke('first');
+    await site.expire();
+
+    await site.restore();
+    assert.deepEqual(await site.statuses(first, second), [401, 200]);
+  });
+
+  it('a restore of an older backup first neither revokes a later token nor forgets its revocation', async (t) => {
+    const { folder, run, file } = folders(t);
+    const site = folder('site');
+    await site.init();
+    await site.create('root', 'admin');
+    await run('backup', `${file}.earlier`, '--db', site.dir);
+    const secrets = [await site.create('hv1', 'allocator'), await site.create('leaver', 'admin')];
+    await site.backUp();
+    await site.revoke('leaver');
+    secrets.push(await site.rotate('hv1'));
+
+    await site.restore(`${file}.earlier`);
+    await run('journal', 'verify', site.dir);
+    await site.restore();
+    assert.deepEqual(await site.statuses(...secrets), [401, 401, 200]);
+  });
+
+  it("data that was imported from the site's export revokes no token", async (t) => {
+    const { folder, run, file } = folders(t);
+    const [site, imported] = ['site', 'imported'].map(folder);
+    await site.init();
+    await run('network', 'add', '10.7.0.0/24', '--name', 'lan', '--db', site.dir);
+    const secret = await site.create('root', 'admin');
+    await site.backUp();
+    writeFileSync(`${file}.json`, await run('export', '--db', site.dir));
+    await imported.init();
+    await run('import', `${file}.json`, '--db', imported.dir);
+    await imported.create('root', 'admin');
+
+    await imported.restore();
+    assert.deepEqual(await imported.statuses(secret), [200]);
+  });
+
+  it('a restore with --json also says that revoked tokens work again', async (t) => {
+    const { folder, file } = folders(t);
+    const [site, target] = ['site', 'target'].map(folder);
+    await site.init();
+    await site.create('root', 'admin');
+    await site.backUp();
+
+    const { stderr } = await ippool(['restore', file, '--db', target.dir, '--json']);
+    assert.match(JSON.parse(stderr).warning, /work again/);
   });
 
   it('a restore over unreadable data succeeds, and says that revoked tokens work again', async (t) => {
@@ -159,7 +244,7 @@ describe('restore --replace', () => {
     const journal = readdirSync(site.dir).find((name) => name.startsWith('journal-'))!;
     writeFileSync(join(site.dir, journal), 'damaged\n'.repeat(100));
 
-    assert.match(await site.restore(), /replaced data is unreadable/);
+    assert.match(await site.restore(), /missing or unreadable/);
     assert.deepEqual(await site.statuses(secret), [200]);
   });
 });

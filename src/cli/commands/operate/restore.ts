@@ -133,6 +133,7 @@ export const restore: Command = {
         ['History', `${counts.history} changes`],
       ]);
 
+      if (place && !isDry && out.isJson) for (const note of notes) out.warn(note);
       if (place && !isDry && !out.isJson) {
         const wait = waitAfterRestore(loaded.reducers, changes);
         for (const hint of [...notes, ...hintsOn(created, wait)]) {
