@@ -40,6 +40,8 @@ x-etcd: &etcd
   security_opt:
     - no-new-privileges:true
   restart: unless-stopped
+  networks:
+    - store
 
 x-etcd-environment: &etcd-environment
   ETCD_DATA_DIR: /var/lib/etcd
@@ -67,6 +69,7 @@ services:
     networks:
       default:
         ipv4_address: 172.30.77.251
+      store: {}
   ippool-2:
     <<: *ippool
     depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
@@ -79,6 +82,7 @@ services:
     networks:
       default:
         ipv4_address: 172.30.77.252
+      store: {}
   ippool-3:
     <<: *ippool
     depends_on: [ippool-1, etcd-1, etcd-2, etcd-3]
@@ -91,6 +95,7 @@ services:
     networks:
       default:
         ipv4_address: 172.30.77.253
+      store: {}
 
   etcd-1:
     <<: *etcd
@@ -150,6 +155,9 @@ networks:
     ipam:
       config:
         - subnet: 172.30.77.0/24
+  # etcd asks for no credentials, and other machines can reach an ordinary network if this host forwards packets.
+  store:
+    internal: true
 
 volumes:
   etcd-1:

@@ -25,6 +25,7 @@ const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = 
   '## Clusters',
   '### Upgrade a cluster',
 ].map((heading) => shellBlocks(PAGE, heading));
+const [MOVE_ETCD] = /docker compose up [^`]*etcd-3/.exec(pageText('CHANGELOG.md'))!;
 const [RESUME_CLUSTER] = /docker compose exec [^`]*resume/.exec(pageText(PAGE))!;
 
 /** The manual's forms for a single server, in the order of its blocks. */
@@ -345,6 +346,25 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     });
   }
 
+  it('another machine that routes through the host reaches neither the etcd nor the data of compose.cluster.yaml', async (t) => {
+    t.after(() => site.attempt('ip link delete lan', 'ip netns delete router', 'iptables --policy FORWARD DROP'));
+    await site.run(...ADD_ROUTER, ...commandsOf('compose.cluster.yaml').start);
+    await site.untilReady(...PORTS);
+    // Docker leaves this policy alone on a host that already forwards packets, as a hypervisor does.
+    await site.run('iptables --policy FORWARD ACCEPT', 'ip -n router route add default via 10.7.0.2');
+
+    const statusAt = async (name: string, path: string) => {
+      const format = `'{{range .NetworkSettings.Networks}}{{println .IPAddress}}{{end}}'`;
+      const curl = `ip netns exec router curl -s -m 3 -o /dev/null -w '%{http_code}\\n' http://$ip:${path}`;
+      const output = await site.run(
+        `for ip in $(docker inspect --format ${format} config-${name}-1); do ${curl} || true; done`,
+      );
+      return output.trim().split('\n').sort().at(-1);
+    };
+    assert.equal(await statusAt('ippool-1', '8080/api/v1/ip/allocations'), '401');
+    assert.equal(await statusAt('etcd-1', '2379/version'), '000');
+  });
+
   it('the nodes of compose.postgres.yaml have a role that cannot change the tables', async () => {
     await site.run(...commandsOf('compose.postgres.yaml').start.slice(0, -1));
     await site.run(select('compose.postgres.yaml'), 'docker compose run --rm tables', 'docker compose create ippool-1');
@@ -408,6 +428,7 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
           (await site.run('cat events')).match(/^ippool-.*/gm),
           NODES.flatMap((node) => [`${node} die`, `${node} health_status: healthy`]),
         );
+        if (!file.includes('postgres')) await site.run(select(file), MOVE_ETCD);
       }));
   }
 });
