@@ -67,3 +67,9 @@ export function routerAdviceOf(router: RouterAllocation, network: string, vrf?: 
   ];
   return `If ${ip} is the router, keep its name in a reservation and make it the gateway: ${commands.join(' && ')}`;
 }
+
+/** The words for a certificate that OpenSSL refuses. The problem follows the certificate's name. */
+export const WEAK_CERTIFICATE = {
+  problem: 'has a key or a signature that is too weak',
+  remedy: 'replace it, using SHA-256 and an EC key or an RSA key of at least 2048 bits',
+} as const;

@@ -1,4 +1,5 @@
 import type { ConnectionOptions, PeerCertificate } from 'node:tls';
+import { WEAK_CERTIFICATE } from '../base/remedy.ts';
 
 /** How a client checks the server, and the certificate that it presents. */
 export interface ClientTls extends ConnectionOptions {
@@ -34,9 +35,6 @@ const FAULTS: readonly (readonly [Fault, RegExp])[] = [
   ['client_weak', /^ERR_SSL_(?:EE|CA)_\w+_TOO_(?:SMALL|WEAK)$/],
   ['client_files', /^ERR_OSSL_/],
 ];
-
-const TOO_WEAK = 'has a key or a signature that is too weak';
-const STRENGTHEN = 'replace it, using SHA-256 and an EC key or an RSA key of at least 2048 bits';
 
 /** @returns a {@link TlsError}, or the same error if TLS is not its cause */
 export function explainTls(error: HandshakeError, url: URL, tls: ClientTls): Error {
@@ -83,9 +81,9 @@ function messageOf(
     case 'plain':
       return [`${host} does not use TLS`, 'check the port, or write http:// instead of https://'];
     case 'weak':
-      return [`the certificate of ${hostname}, or its CA, ${TOO_WEAK}`, STRENGTHEN];
+      return [`the certificate of ${hostname}, or its CA, ${WEAK_CERTIFICATE.problem}`, WEAK_CERTIFICATE.remedy];
     case 'client_weak':
-      return [`${files.cert ?? 'the client certificate'} ${TOO_WEAK}`, STRENGTHEN];
+      return [`${files.cert ?? 'the client certificate'} ${WEAK_CERTIFICATE.problem}`, WEAK_CERTIFICATE.remedy];
     case 'client_refused':
       return files.cert === undefined
         ? [`${hostname} requires a client certificate`, 'provide one, with its key']

@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { PoolError } from '../base/errors.ts';
+import { WEAK_CERTIFICATE } from '../base/remedy.ts';
 
 // Validates TLS files: the server's own, and those of --etcd-ca, --etcd-cert, and --etcd-key before the first connection to etcd.
 
@@ -67,7 +68,7 @@ export function checkedPair(
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
     const rule = /_TOO_(?:SMALL|WEAK)$/.test(code)
-      ? 'has a key or a signature that is too weak: replace it, using SHA-256 and an EC key or an RSA key of at least 2048 bits'
+      ? `${WEAK_CERTIFICATE.problem}: ${WEAK_CERTIFICATE.remedy}`
       : `cannot be used for TLS (${message})`;
     throw refused(certSetting, rule, cause);
   }
