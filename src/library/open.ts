@@ -2,7 +2,7 @@ import { Client, type ClientOptions, type WatchOptions } from '../client/client.
 import { embed } from '../server/wiring/compose.ts';
 import { fetchOf } from '../server/wiring/in-process.ts';
 import { PoolError } from '../base/errors.ts';
-import { oldestNode } from '../base/process/version.ts';
+import { isVersionBefore, oldestNode } from '../base/process/version.ts';
 import { PendingCalls } from './calls.ts';
 import { libraryConfigOf } from './settings.ts';
 import type * as types from './types.ts';
@@ -25,7 +25,7 @@ export const open: typeof types.open = async (options = {}) => {
 /** npm only warns about `engines`. An older Node.js would convert the data to the current format, and then fail at some calls. */
 function requireCurrentNode(): void {
   const { node } = process.versions;
-  if (node.localeCompare(oldestNode(), 'en', { numeric: true }) >= 0) return;
+  if (!isVersionBefore(node, oldestNode())) return;
   throw new PoolError('usage', `ippool needs Node.js ${oldestNode()} or later, but this program runs on ${node}`);
 }
 

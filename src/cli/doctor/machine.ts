@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { type Diagnosis, ok, problem, unknown, warning } from './diagnosis.ts';
 import { isLinux } from '../../base/process/platform.ts';
+import { isVersionBefore } from '../../base/process/version.ts';
 
 /** The oldest kernel that Node.js 26 supports. */
 const KERNEL = '4.18';
@@ -24,14 +25,14 @@ export function checkVersions(oldest: string, node: string, kernel: string): Dia
   const release = kernel.replace(/-.*/, '');
   return [
     checkNode(oldest, node),
-    isBefore(release, KERNEL)
+    isVersionBefore(release, KERNEL)
       ? warning('Kernel', `${kernel} is too old for current versions of Node.js`, `update it to ${KERNEL} or later`)
       : ok('Kernel', kernel),
   ];
 }
 
 function checkNode(oldest: string, node: string): Diagnosis {
-  if (isBefore(node.slice(1), oldest)) {
+  if (isVersionBefore(node.slice(1), oldest)) {
     return problem('Node.js', `${node} is too old`, `install Node.js ${oldest} or later`);
   }
   return ok('Node.js', node);
@@ -66,13 +67,4 @@ function readName(path: string): string[] {
   } catch {
     return []; // the process has ended
   }
-}
-
-function isBefore(version: string, minimum: string): boolean {
-  const [own, least] = [version, minimum].map((text) => text.split('.').map(Number));
-  for (const [place, number] of (least ?? []).entries()) {
-    const difference = (own?.[place] ?? 0) - number;
-    if (difference !== 0) return difference < 0;
-  }
-  return false;
 }
