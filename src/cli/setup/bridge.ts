@@ -5,10 +5,10 @@ import { isHostName } from '../../base/net/host-name.ts';
 import { formatRange, isInRanges, normalizeRanges, parseRange, type Range, RANGE_RULE } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { rangesOf } from '../../core/pool/network/ranges.ts';
+import { NOT_PUBLIC } from '../../features/hypervisors/dnsmasq/dns-rules.ts';
 import { defined, flagError, type Input } from '../parse/input.ts';
 import type { HostInterface, HostRoute } from '../../base/linux/links.ts';
 import { findNetwork, type NewSegment } from './networks.ts';
-import type { Programs } from './programs.ts';
 import { bindingLabelOf, readRecord, type SetupSegment } from './record.ts';
 import { setupRefusal } from './steps.ts';
 
@@ -20,6 +20,7 @@ interface Surroundings {
   readonly routes: readonly HostRoute[];
   /** The networks that exist in the service. */
   readonly networks: readonly Network[];
+  readonly hasNft: boolean;
 }
 
 /**
@@ -28,7 +29,11 @@ interface Surroundings {
  *
  * @throws PoolError
  */
-export function bridgeSegment(bridge: string, input: Input, { links, routes, networks }: Surroundings): NewSegment {
+export function bridgeSegment(
+  bridge: string,
+  input: Input,
+  { links, routes, networks, hasNft }: Surroundings,
+): NewSegment {
   const link = links.find(({ name, isBridge }) => name === bridge && isBridge);
   if (!link) {
     const others = links.filter(({ isBridge }) => isBridge).map(({ name }) => name);
@@ -38,6 +43,13 @@ export function bridgeSegment(bridge: string, input: Input, { links, routes, net
   if (link.addresses.length === 0) {
     throw setupRefusal(
       `${bridge} has no address. Give it one in the subnet of the VMs, because dnsmasq answers from there`,
+    );
+  }
+
+  const exposed = link.addresses.find(({ ip }) => !isInRanges(NOT_PUBLIC, ip));
+  if (exposed && !hasNft) {
+    throw setupRefusal(
+      `${bridge} has the public address ${exposed.ip}, at which dnsmasq would resolve names for anyone. Install the package nftables`,
     );
   }
 
@@ -113,13 +125,11 @@ function routedThrough({ addresses }: HostInterface, networks: readonly Network[
 }
 
 /** Returns the notes for the user about a bridge, unless it is already set up. @param more the hypervisor's own notes */
-export function bridgeNotes(segment: SetupSegment, programs: Programs, ...more: readonly string[]): string[] {
+export function bridgeNotes(segment: SetupSegment, ...more: readonly string[]): string[] {
   const { bridge } = segment;
   if (readRecord().segments.some((each) => bindingLabelOf(each) === bindingLabelOf(segment))) return [];
-  const openResolver = `If ${bridge} has a public address, install nftables and run ippool setup upgrade, or dnsmasq resolves names for anyone.`;
   return [
     `ippool's range must lie outside the pool of any other DHCP server on ${bridge}, or two devices may get one address.`,
-    ...(programs.find('nft') === undefined ? [openResolver] : []),
     ...more,
   ];
 }

@@ -13,14 +13,20 @@ const PUBLIC = {
   gateway_on_link: true,
 };
 
-function servedBy(network: object, flags = {}, ip = '10.255.0.1', subnet = '10.255.0.0/30'): string[] {
+function servedBy(network: object, flags = {}, ip = '10.255.0.1', subnet = '10.255.0.0/30', hasNft = true): string[] {
   const links = [{ name: 'br0', isBridge: true, addresses: [{ ip, cidr: parseCidr(subnet) }] }];
-  const { networks } = bridgeSegment('br0', new Input(flags, []), { links, routes: [], networks: [network] });
+  const { networks } = bridgeSegment('br0', new Input(flags, []), { links, routes: [], networks: [network], hasNft });
   return networks.map(({ cidr }) => cidr);
 }
 
 it('setup on a bridge shows a range in full if --range is abbreviated', () => {
   assert.throws(() => servedBy(PUBLIC, { range: ['203.0.113.240-250'] }), /such as 10\.1\.0\.10-10\.1\.0\.20/);
+});
+
+it('without nftables, setup refuses a bridge with a public address, on which dnsmasq would resolve names for anyone', () => {
+  assert.throws(() => servedBy(PUBLIC, {}, '203.0.113.1', PUBLIC.cidr, false), { code: 'precondition_failed' });
+  assert.deepEqual(servedBy(PUBLIC, {}, '203.0.113.1', PUBLIC.cidr), [PUBLIC.cidr]);
+  assert.deepEqual(servedBy(PUBLIC, {}, '10.255.0.1', '10.255.0.0/30', false), [PUBLIC.cidr]);
 });
 
 describe('bridgeSegment with a routed network', () => {

@@ -75,7 +75,8 @@ export class LibvirtSetup implements SetupHypervisor {
         throw flagError('bridge', `${bridge} belongs to a libvirt network: use --adopt ${shellWord(owner.name)}`);
       }
       await refuseSwitchPort(this.#programs, links, bridge);
-      return bridgeSegment(bridge, input, { links, routes, networks });
+      const hasNft = this.#programs.find('nft') !== undefined;
+      return bridgeSegment(bridge, input, { links, routes, networks, hasNft });
     }
 
     const name = input.text('name') ?? DEFAULT_NAME;
@@ -104,7 +105,7 @@ export class LibvirtSetup implements SetupHypervisor {
 
   async planSegment(segment: SetupSegment, domain?: string): ReturnType<SetupHypervisor['planSegment']> {
     const { libvirt_network: name, bridge, former_dhcp } = segment;
-    if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment, this.#programs) };
+    if (name === undefined) return { steps: [], used: [], notes: bridgeNotes(segment) };
 
     const network = await this.#find(name);
     const start = this.#startStep(name);

@@ -87,7 +87,8 @@ export class Proxmox implements SetupHypervisor {
     const routes = await readRoutes(this.#programs);
     const vlan = (await switchVlanOf(this.#programs, links, bridge)) ?? vlanOf(links, bridge);
     const servable = links.map((link) => (vlan && link.name === bridge ? { ...link, isBridge: true } : link));
-    const segment = bridgeSegment(bridge, input, { links: servable, routes, networks });
+    const hasNft = this.#programs.find('nft') !== undefined;
+    const segment = bridgeSegment(bridge, input, { links: servable, routes, networks, hasNft });
     // Omit `vlan` if the bridge's name implies it, because the agent matches a NIC by that name only in a binding without `vlan`.
     return vlan && !isDeepStrictEqual(vlan, vlanInName(bridge)) ? { ...segment, vlan } : segment;
   }
@@ -96,7 +97,7 @@ export class Proxmox implements SetupHypervisor {
     const note = this.#servesAll
       ? `Every VM and container on ${segment.bridge} gets an address. To leave one out, give it the tag ${IGNORE_TAG}.`
       : `Only guests with the hookscript get addresses. Add --all-guests, or set it on each VM or template: qm set VMID --hookscript ${HOOKSCRIPT}`;
-    return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, this.#programs, note) });
+    return Promise.resolve({ steps: [], used: [], notes: bridgeNotes(segment, note) });
   }
 
   existingVms(segment: SetupSegment): ReturnType<SetupHypervisor['existingVms']> {

@@ -7,7 +7,7 @@ export const DNS_RULES_FILE = 'dns.nft';
 export const DNS_TABLE_PREFIX = 'ippool-dns-';
 
 /** No host on the internet has one of these addresses. A LAN's resolver may forward the VMs' domain from one. */
-const NOT_PUBLIC: readonly string[] = [
+export const NOT_PUBLIC: readonly string[] = [
   '10.0.0.0/8',
   '100.64.0.0/10',
   '169.254.0.0/16',
