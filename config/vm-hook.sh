@@ -420,7 +420,10 @@ release() {
   done
 
   obey
-  if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM may have got this IP after its last start
+  if [ -n "$is_released" ] && has_responses; then # the VM may have got this IP after its last start
+    forget_responses
+    obey # saves again what a stop has spared
+  fi
   if [ "$verdict" = ok ]; then
     remove "$markers$lf$lock"
   elif [ -n "$markers" ]; then

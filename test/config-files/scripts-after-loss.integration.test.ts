@@ -193,6 +193,24 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     assert.deepEqual([await owners(), await wait()], [[`staying ${ip(5)}`], undefined]);
   });
 
+  for (const ending of ['a stop', 'a power cut']) {
+    it(`where stopping releases, a declared VM's address comes back after ${ending}, a reboot, and a loss`, async () => {
+      const call = (words: string) => hook('hv1', words, 'IPPOOL_RELEASE=stop');
+      await run(`ippool vm set declared --network default --server ${URL}`);
+      for (const id of ['declared', 'plain']) await call(`start ${id}`);
+      if (ending === 'a stop') for (const id of ['declared', 'plain']) await call(`stop ${id}`);
+      await run(`cd /var/lib/ippool-vm-hook/hv1/*/
+        for file in *,boot=*; do [ ! -e "$file" ] || mv "$file" "$(echo "$file" | sed 's/,boot=[0-9a-f]*/,boot=earlier/')"; done`);
+      await LOSSES['a lost volume']();
+
+      await call('start new');
+      assert.deepEqual(await owners(), [`declared ${ip(2)}`, `new ${ip(3)}`]);
+
+      for (const words of ['start declared', 'stop declared', 'stop new']) await call(words);
+      assert.deepEqual(await owners(), [`declared ${ip(2)}`]);
+    });
+  }
+
   it("reap gives a running guest its address back from a backup's dead one", async () => {
     await boot('hv1', 'dead');
     await backUp();

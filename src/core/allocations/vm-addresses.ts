@@ -261,7 +261,7 @@ function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): reado
  * A stop spares what a user has declared. It also spares the unnamed NIC beside a declared one, because the next start would otherwise take
  * the declared NIC for the unnamed one, and two NICs would have one address.
  */
-function outlastsStop({ network, allocation }: LocatedAllocation, vm: OneVm): boolean {
+export function outlastsStop({ network, allocation }: LocatedAllocation, vm: readonly LocatedAllocation[]): boolean {
   const kin = allocation.nic === '' ? vm.filter((each) => each.network === network) : [{ allocation }];
   return kin.some((each) => declaredPosition(each.allocation.attributes) !== undefined);
 }

@@ -11,8 +11,8 @@ import { decideHostStop, isOnHost } from '../pool/decide/host.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import { parseNote } from '../roster/note.ts';
-import type { HookOrders } from './call.ts';
-import { parseFileName, PENDING, PENDING_STOP, vmOfFile } from './file-name.ts';
+import type { FileToSave, HookOrders } from './call.ts';
+import { fileNameOf, parseFileName, PENDING, PENDING_STOP, vmOfFile } from './file-name.ts';
 import { deferredText, hasLeftText, releaseWarningOf } from './messages.ts';
 import { whereaboutsOf } from './migrations.ts';
 import { addressOf, isSameAddress } from './records.ts';
@@ -65,8 +65,10 @@ export class HookReleases {
 
     const orders = await ordersAfter(this.#vms.release(scope, release), { isReleased: true });
     const keepsAddresses = release.isStop && orders.isReleased && this.#vms.of(scope, vmId).length > 0;
-    if (keepsAddresses) await this.#stop(scope, vmId, host);
-    return orders;
+    if (!keepsAddresses) return orders;
+
+    const { isReleased: hasLeft } = await this.#stop(scope, vmId, host);
+    return hasLeft ? orders : { ...orders, saves: this.#filesFor(scope, vmId, host) };
   }
 
   /**
@@ -83,6 +85,14 @@ export class HookReleases {
     const only = (located: LocatedAllocation): boolean =>
       isSameAddress(address, addressOf(vmId, located)) && located.allocation.allocated_at === allocatedAt;
     return this.release(scope, { ...caller, vmId, isStop, only });
+  }
+
+  /** A hook deletes a VM's files before its stop, so it must save the addresses again that the stop has spared. */
+  #filesFor(scope: Scope, vmId: string, host: string): FileToSave[] {
+    return this.#vms
+      .of(scope, vmId)
+      .filter(({ allocation: { attributes } }) => attributes.host === host && !attributes.floating)
+      .map((record) => ({ name: fileNameOf({ ...addressOf(vmId, record), isCopy: true }), content: record }));
   }
 
   /** Records a VM for the host to which it has migrated, according to that host's files. */

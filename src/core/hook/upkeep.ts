@@ -2,6 +2,7 @@
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
+import { outlastsStop } from '../allocations/vm-addresses.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { OfferAnswer } from '../host-lists/offer.ts';
@@ -164,9 +165,11 @@ export class FolderUpkeep {
     await slicer.each(records, copy, NAME_COST);
   }
 
-  #bootOf({ allocation }: LocatedAllocation): string | undefined {
+  #bootOf(record: LocatedAllocation): string | undefined {
     const { call, boot } = this.#folder;
-    return call.releasesOnStop || allocation.attributes.lifetime === 'run' ? boot : undefined;
+    const { vm_id, attributes } = record.allocation;
+    const endsAtStop = call.releasesOnStop && !outlastsStop(record, this.#core.pool.ofVm(vm_id));
+    return endsAtStop || attributes.lifetime === 'run' ? boot : undefined;
   }
 
   #isFull(): boolean {
