@@ -385,8 +385,14 @@ has_responses() {
   [ -n "$key" ] && exists ../*/"$key,${1:+$1,}"*.json
 }
 
+# forget_responses [stop]: a stop leaves the files of declared addresses, whose names have no boot.
 forget_responses() {
-  rm -f ../*/"$key",*.json 2>/dev/null || true
+  ended=''
+  for file in ../*/"$key",*.json; do
+    case ${1:-}:${file##*/} in *,boot=*) ;; stop:*,*,*) continue ;; esac
+    ended=$ended$lf$file
+  done
+  remove "$ended"
   [ -z "$adopted" ] || remove "$(printf '%s\n' "$adopted" | grep -F "/$key,")" # or the next call would copy them again
 }
 
@@ -403,7 +409,7 @@ release() {
     for file in "$key",*,*.json; do
       if [ -e "$file" ] && true 2>/dev/null >"./$file.$suffix"; then markers=$markers$lf$file.$suffix; fi
     done
-    forget_responses
+    forget_responses "${boot:+$3}"
   fi
 
   has_note=''

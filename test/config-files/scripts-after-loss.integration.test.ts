@@ -193,12 +193,14 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     assert.deepEqual([await owners(), await wait()], [[`staying ${ip(5)}`], undefined]);
   });
 
-  for (const ending of ['a stop', 'a power cut']) {
+  for (const ending of ['a stop', 'a failed stop', 'a power cut']) {
     it(`where stopping releases, a declared VM's address comes back after ${ending}, a reboot, and a loss`, async () => {
       const call = (words: string) => hook('hv1', words, 'IPPOOL_RELEASE=stop');
       await run(`ippool vm set declared --network default --server ${URL}`);
       for (const id of ['declared', 'plain']) await call(`start ${id}`);
-      if (ending === 'a stop') for (const id of ['declared', 'plain']) await call(`stop ${id}`);
+      if (ending === 'a failed stop') await host.crash();
+      if (ending !== 'a power cut') for (const id of ['declared', 'plain']) await call(`stop ${id} || true`);
+      if (ending === 'a failed stop') await host.serve(SERVE);
       await run(`cd /var/lib/ippool-vm-hook/hv1/*/
         for file in *,boot=*; do [ ! -e "$file" ] || mv "$file" "$(echo "$file" | sed 's/,boot=[0-9a-f]*/,boot=earlier/')"; done`);
       await LOSSES['a lost volume']();
@@ -210,6 +212,25 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
       assert.deepEqual(await owners(), [`declared ${ip(2)}`]);
     });
   }
+
+  it("where stopping releases, a declared VM's address comes back although its stop is the first call after a loss", async () => {
+    const call = (words: string) => hook('hv1', words, 'IPPOOL_RELEASE=stop');
+    await run(`ippool vm set declared --network default --server ${URL}`);
+    for (const id of ['declared', 'plain']) await call(`start ${id}`);
+    await LOSSES['a lost volume']();
+
+    for (const words of ['stop declared', 'stop plain', 'offer']) await call(words);
+    assert.deepEqual(await owners(), [`declared ${ip(2)}`]);
+  });
+
+  it("where stopping releases, the source of a migration deletes a declared VM's saved response", async () => {
+    const call = (name: string, words: string) => hook(name, words, 'IPPOOL_RELEASE=stop');
+    await run(`ippool vm set declared --network default --server ${URL}`);
+    await call('hv1', 'start declared');
+    await call('hv2', 'migrate-begin declared');
+    await call('hv1', 'stop declared');
+    assert.equal(await run("find /var/lib/ippool-vm-hook/hv1 -name 'declared*'"), '');
+  });
 
   it("reap gives a running guest its address back from a backup's dead one", async () => {
     await boot('hv1', 'dead');

@@ -87,7 +87,7 @@ export class HookReleases {
     return this.release(scope, { ...caller, vmId, isStop, only });
   }
 
-  /** A hook deletes a VM's files before its stop, so it must save the addresses again that the stop has spared. */
+  /** A hook deletes all files of a released VM, so it must save the addresses again that the stop has spared. */
   #filesFor(scope: Scope, vmId: string, host: string): FileToSave[] {
     return this.#vms
       .of(scope, vmId)
@@ -101,7 +101,7 @@ export class HookReleases {
     await this.#change(scope, vm, ({ network, allocation }, origin) =>
       decideUpdate(network, allocation, change, origin),
     );
-    return { warnings: [hasLeftText(vm.vmId, target)] };
+    return { isReleased: true, warnings: [hasLeftText(vm.vmId, target)] };
   }
 
   /** Records that a VM has stopped, and keeps its addresses. The source of a migration has no more use for its files. */
@@ -151,6 +151,6 @@ async function ordersAfter(change: Promise<unknown>, orders: HookOrders): Promis
 
     const warning = releaseWarningOf(error);
     if (warning === undefined) throw error;
-    return { warnings: [warning] };
+    return { isReleased: error.code === 'host_mismatch', warnings: [warning] };
   }
 }
