@@ -6,6 +6,8 @@ import { hasLastingAdmin, isLastingAdmin } from '../../core/access/decide.ts';
 import type { AccessEvent, TokenAdded, TokenEvent } from '../../core/access/events.ts';
 import { AccessReducer } from '../../core/access/reducer.ts';
 import type { TokenTable } from '../../core/access/token-table.ts';
+import { SITE_REALM } from '../../core/roster/events.ts';
+import { isRosterEvent } from '../../core/roster/reducer.ts';
 import { readBackup } from '../../core/store/backup/read.ts';
 import type { History } from '../../core/store/history.ts';
 import { readUnlocked } from '../../core/store/journal/offline.ts';
@@ -17,6 +19,8 @@ interface AccessState {
   readonly tokens: TokenTable;
   /** The creation time of each network, by ID. It identifies a site even if all its tokens have changed. */
   readonly networks: ReadonlyMap<string | undefined, number | undefined>;
+  /** When the data last went back, as in a restore; milliseconds since 1970, or 0. */
+  readonly lostAt: number;
 }
 
 interface AccessHistory {
@@ -32,8 +36,10 @@ export interface ReplacedAccess extends AccessState, AccessHistory {
 }
 
 /** Data of the backup's site. Without a history, only its position shows whether it is later than the backup. */
-interface Witness extends AccessState {
+interface Witness {
+  readonly tokens: TokenTable;
   readonly events: readonly TokenEvent[];
+  /** The data has had every change before this time. */
   readonly from: number;
   readonly to: number;
 }
@@ -64,7 +70,7 @@ export async function keepRevocations(
   const found =
     typeof source === 'string' ? await accessInFolder(source, backup.reducers).catch(() => undefined) : source;
   const witnesses = [found, named]
-    .flatMap((data) => (data && isSameSite(data, state) ? witnessOf(data, backup) : []))
+    .flatMap((data) => (data && isSameSite(data, state) ? witnessOf(data, backup, state) : []))
     .sort((a, b) => a.to - b.to);
   const since = witnesses.length > 0 ? await latestChangeIn(backup.file) : 0;
   const hadAdmin = hasLastingAdmin(tokens);
@@ -164,9 +170,12 @@ function isSameSite({ tokens, networks, events }: ReplacedAccess, backup: Access
   return ids.some((id) => backup.tokens.byId(id)) || [...networks].some(isInherited);
 }
 
-function witnessOf({ events, span, position, ...state }: ReplacedAccess, { head }: LoadedBackup): Witness {
+function witnessOf(data: ReplacedAccess, { head }: LoadedBackup, restored: AccessState): Witness {
+  const { tokens, events, span, position, lostAt } = data;
   const time = position >= head.position ? Number.MAX_SAFE_INTEGER : 0;
-  return { ...state, events: events.filter(isTokenEvent), from: time, to: time, ...span };
+  const { from = time, to = time } = span ?? {};
+  // Data that has gone back may come from an older backup without history. Its history then begins late, although nothing has expired.
+  return { tokens, events: events.filter(isTokenEvent), from: lostAt > restored.lostAt ? 0 : from, to };
 }
 
 /**
@@ -219,11 +228,13 @@ function adminsToKeep(replaced: TokenTable, restored: TokenTable): TokenAdded[] 
 function accessIn(reducers: Reducers): AccessState {
   const access = new AccessReducer();
   const networks = new Map<string | undefined, number | undefined>();
+  let lostAt = 0;
   for (const event of reducers.snapshot().events) {
+    if (isRosterEvent(event) && event.type === 'loss_noticed' && event.realm === SITE_REALM) lostAt = event.at;
     if (event.type === 'network_added') networks.set(event.network, event.at);
     if ((access.types as string[]).includes(event.type)) access.apply(event as AccessEvent);
   }
-  return { tokens: access.tokens, networks };
+  return { tokens: access.tokens, networks, lostAt };
 }
 
 function notesOn(events: readonly AccessEvent[]): string[] {

@@ -3,6 +3,8 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { loadBackup, restoreFolder } from '../../../src/server/migration/restore.ts';
+import { emptyReducers } from '../../../src/server/wiring/offline.ts';
 import { ippool, startService } from '../../cli/in-process.ts';
 
 function folders(t: TestContext) {
@@ -27,11 +29,10 @@ function folders(t: TestContext) {
       revoke: (name: string) => run('token', 'revoke', name, '--db', dir),
       backUp: () => run('backup', file, '--db', dir),
       restore: async (from = file) => (await run('restore', from, '--db', dir, '--replace')).replaceAll(/\s+/g, ' '),
-      /** Deletes the history so far, as its retention does. A restore puts all of it into one file. */
+      /** Deletes the history so far, as its retention does. Unlike the command `restore`, it records no loss. */
       expire: async () => {
-        await run('backup', `${file}.all`, '--db', dir);
-        await run('restore', `${file}.all`, '--db', dir, '--replace');
-        for (const name of readdirSync(dir)) if (name.startsWith('history-')) rmSync(join(dir, name));
+        await run('backup', `${file}.all`, '--db', dir, '--without-history');
+        await restoreFolder(await loadBackup(`${file}.all`, emptyReducers()), dir, Date.now(), 'expired');
       },
       /** Returns the status of a list for each secret. */
       statuses: async (...secrets: string[]) => {
@@ -207,6 +208,22 @@ describe('restore --replace', () => {
     await run('journal', 'verify', site.dir);
     await site.restore();
     assert.deepEqual(await site.statuses(...secrets), [401, 401, 200]);
+  });
+
+  it('a restore of an older backup without history first neither revokes a later token nor undoes a rotation', async (t) => {
+    const { folder, run, file } = folders(t);
+    const site = folder('site');
+    await site.init();
+    const leaked = await site.create('root', 'admin');
+    await run('backup', `${file}.earlier`, '--db', site.dir, '--without-history');
+    const secrets = [await site.create('hv1', 'allocator'), await site.rotate('root')];
+    await site.backUp();
+
+    rmSync(site.dir, { recursive: true });
+    await site.restore(`${file}.earlier`);
+    const output = await site.restore();
+    assert.deepEqual(await site.statuses(...secrets, leaked), [200, 200, 401]);
+    assert.match(output, /may work again/);
   });
 
   it("data that was imported from the site's export revokes no token", async (t) => {
