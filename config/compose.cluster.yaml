@@ -158,6 +158,9 @@ networks:
   # etcd asks for no credentials, and other machines can reach an ordinary network if this host forwards packets.
   store:
     internal: true
+    # Under Docker, this also keeps out the users of this host. Run `docker compose down` first. Podman refuses the option.
+    # driver_opts:
+    #   com.docker.network.bridge.inhibit_ipv4: 'true'
 
 volumes:
   etcd-1:
