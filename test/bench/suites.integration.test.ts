@@ -234,7 +234,12 @@ describe('bench', { concurrency: 2 }, () => {
     const size = ['--quick', '--allocations', '200', '--only', 'why|delete'];
     const { code, stdout, stderr } = await bench('commands', ...size, '--markdown');
     assert.equal(code, 0, stderr);
-    assertTable(stdout, { heading: 'CPU seconds of a command', rows: ['why NAME', 'vm delete ID'], columns: 9 });
+    assertTable(stdout, { heading: 'CPU seconds of a command', rows: ['why NAME', 'vm delete ID'], columns: 8 });
+    assertTable(stdout, {
+      heading: 'Memory of the server',
+      rows: ['the start', 'why NAME', 'vm delete ID'],
+      columns: 4,
+    });
   });
 
   it('the history benchmark measures the CPU time of searching the address history, and the growth of the data folder', async () => {

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { cpuMicroseconds, residentMiB } from '../machine.ts';
 import type { Options } from '../options.ts';
-import { type BenchServer, Servers } from '../servers.ts';
+import { type OwnServer, Servers } from '../servers.ts';
 import { formatNumber } from '../spread.ts';
 import type { Progress, Suite } from '../suite.ts';
 import type { Table } from '../table.ts';
@@ -16,6 +16,9 @@ import { changeSite, siteFolderOf, type SiteVm, siteVmOf } from './site.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const USAGE = fileURLToPath(new URL('usage.mjs', import.meta.url));
+const PROBE = fileURLToPath(new URL('../soak/probe.mjs', import.meta.url));
+const MIB = 2 ** 20;
+const START = 'the start';
 
 type CommandLine = (vm: SiteVm, folder: string) => string;
 
@@ -52,21 +55,26 @@ interface Call {
 }
 
 interface Cost {
-  /** It may build an index. */
+  /** The first call after the server's start, which may build an index. */
   readonly first: Call;
   /** The mean of the later calls, or the first call if there is no other. */
   readonly later: Call;
-  /** The server's resident size after the calls, in MiB. */
-  readonly resident: number;
   /** The command's largest resident size, in MiB. */
   readonly commandPeak: number;
 }
 
+/** The size of a server, in MiB. */
+interface Size {
+  /** The heap and the buffers after a full garbage collection. Unlike the resident size, it hardly varies between runs. */
+  readonly live: number;
+  readonly resident: number;
+}
+
 interface Site {
   readonly vms: number;
-  /** The server's resident size before the first command, in MiB. */
-  readonly resident: number;
   readonly costs: Readonly<Record<string, Cost>>;
+  /** One server's size at its start, and after each command in turn. */
+  readonly sizes: Readonly<Record<string, Size>>;
 }
 
 interface Build {
@@ -83,13 +91,8 @@ export const commands: Suite<readonly Build[]> = {
     try {
       const measure = async (build: string, size: number) => {
         progress(`preparing ${size} VMs`);
-        const data = servers.makeFolder();
-        cpSync(await siteFolderOf(servers, sites ?? servers.folder, size, against), data, { recursive: true });
-
-        const server = await servers.start('ippool', { data, build, pin: false });
-        const site = await measureSite({ server, build, vms: size, folder: servers.folder }, options, progress);
-        await server.kill();
-        return site;
+        const data = await siteFolderOf(servers, sites ?? servers.folder, size, against);
+        return measureSite({ servers, data, build, vms: size }, options, progress);
       };
 
       const builds: Build[] = [];
@@ -102,45 +105,72 @@ export const commands: Suite<readonly Build[]> = {
       servers.close();
     }
   },
-  tables: (builds) => builds.map(tableOf),
+  tables: (builds) => builds.flatMap((build) => [cpuTableOf(build), memoryTableOf(build)]),
 };
 
 interface Place {
-  readonly server: BenchServer;
+  readonly servers: Servers;
+  /** The site's data folder. Each server gets a copy. */
+  readonly data: string;
   readonly build: string;
   readonly vms: number;
-  /** For the files that commands write. */
-  readonly folder: string;
 }
 
 async function measureSite(place: Place, { rounds, only }: Options, progress: Progress): Promise<Site> {
-  const { server, vms, folder } = place;
+  const chosen = Object.entries({ ...SHORT, ...LONG }).filter(([name]) => only?.test(name) ?? true);
+
+  const costs: Record<string, Cost> = {};
+  for (const [name, lineOf] of chosen) {
+    progress(`${name}, ${place.vms} VMs`);
+    costs[name] = await costOf(place, lineOf, name in LONG ? 0 : rounds);
+  }
+
+  progress(`memory, ${place.vms} VMs`);
+  return { vms: place.vms, costs, sizes: await sizesOf(place, chosen) };
+}
+
+/** Each command gets a new server, so that its first call finds no index that another command has built. */
+async function costOf(place: Place, lineOf: CommandLine, laterCalls: number): Promise<Cost> {
+  const server = await startServer(place);
+  const calls: Call[] = [];
+  let commandPeak = 0;
+
+  for (let number = 1; number <= 1 + laterCalls; number++) {
+    await changeSite(server.url, number, place.vms);
+    const before = cpuMicroseconds(server.pid);
+    const usage = await run(place, server, lineOf, number);
+    const served = cpuMicroseconds(server.pid) - before;
+    calls.push({ server: served / 1e6, command: (usage.userCPUTime + usage.systemCPUTime) / 1e6 });
+    commandPeak = Math.max(commandPeak, usage.maxRSS / 1024);
+  }
+  await server.stop();
+
+  const first = meanOf(calls.slice(0, 1));
+  return { first, later: laterCalls > 0 ? meanOf(calls.slice(1)) : first, commandPeak };
+}
+
+/** The commands share one server, so that their indexes add up. */
+async function sizesOf(place: Place, chosen: readonly [string, CommandLine][]): Promise<Site['sizes']> {
+  const server = await startServer(place);
+  const size = async () => ({ live: (await server.ask('heap')) / MIB, resident: residentMiB(server.pid) });
+
+  const sizes: Record<string, Size> = { [START]: await size() };
+  for (const [index, [name, lineOf]] of chosen.entries()) {
+    await run(place, server, lineOf, index + 1);
+    sizes[name] = await size();
+  }
+  await server.stop();
+  return sizes;
+}
+
+async function startServer({ servers, data: site, build, vms }: Place): Promise<OwnServer> {
+  const data = servers.makeFolder();
+  cpSync(site, data, { recursive: true });
+
+  const server = await servers.start('ippool', { data, build, pin: false, probe: PROBE, nodeArgs: ['--expose-gc'] });
   await changeSite(server.url, 0, vms);
   await untilIdle(server.pid);
-  const resident = residentMiB(server.pid);
-  const costs: Record<string, Cost> = {};
-  let asked = 0;
-
-  for (const [name, lineOf] of Object.entries({ ...SHORT, ...LONG })) {
-    if (only?.test(name) === false) continue;
-    progress(`${name}, ${vms} VMs`);
-
-    const calls: Call[] = [];
-    let commandPeak = 0;
-    while (calls.length <= (name in LONG ? 0 : rounds)) {
-      await changeSite(server.url, ++asked, vms);
-      const before = cpuMicroseconds(server.pid);
-      const usage = await run(place, lineOf(siteVmOf((asked * 7919) % vms, vms), folder));
-      const served = cpuMicroseconds(server.pid) - before;
-      calls.push({ server: served / 1e6, command: (usage.userCPUTime + usage.systemCPUTime) / 1e6 });
-      commandPeak = Math.max(commandPeak, usage.maxRSS / 1024);
-    }
-
-    const first = meanOf(calls.slice(0, 1));
-    const later = calls.length > 1 ? meanOf(calls.slice(1)) : first;
-    costs[name] = { first, later, resident: residentMiB(server.pid), commandPeak };
-  }
-  return { vms, resident, costs };
+  return server;
 }
 
 function meanOf(calls: readonly Call[]): Call {
@@ -148,7 +178,14 @@ function meanOf(calls: readonly Call[]): Call {
   return { server: mean('server'), command: mean('command') };
 }
 
-async function run({ server, build, folder }: Place, line: string): Promise<NodeJS.ResourceUsage> {
+/** @param number chooses the VM */
+async function run(
+  { servers: { folder }, build, vms }: Place,
+  server: OwnServer,
+  lineOf: CommandLine,
+  number: number,
+): Promise<NodeJS.ResourceUsage> {
+  const line = lineOf(siteVmOf((number * 7919) % vms, vms), folder);
   const args = ['--import', USAGE, join(build, 'dist/main.js'), ...line.split(' '), '--server', server.url];
   const child = spawn(process.execPath, args, { env: { HOME: folder }, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] });
   const [errors, usage] = await Promise.all([
@@ -166,7 +203,7 @@ function ratioOf(large: Call, small: Call): string {
   return formatNumber((large.server + large.command) / (small.server + small.command), 2);
 }
 
-function tableOf({ name, small, large }: Build): Table {
+function cpuTableOf({ name, small, large }: Build): Table {
   const few = formatNumber(small.vms, 0);
   const many = formatNumber(large.vms, 0);
   const rows = Object.entries(large.costs).map(([command, cost]) => {
@@ -178,7 +215,6 @@ function tableOf({ name, small, large }: Build): Table {
       ratioOf(cost.later, beside.later),
       ratioOf(cost.first, beside.first),
       formatNumber(cost.commandPeak / beside.commandPeak, 2),
-      formatNumber(cost.resident, 0),
     ];
   });
   return {
@@ -192,12 +228,28 @@ function tableOf({ name, small, large }: Build): Table {
       'CPU ratio',
       'of the first call',
       "command's memory ratio",
-      'larger server, MiB',
     ],
     rows,
     notes: [
-      'A VM is added before each call. The seconds are the means of the calls after the first, which may build an index.',
-      `The servers began with ${formatNumber(small.resident, 0)} and ${formatNumber(large.resident, 0)} MiB.`,
+      'Each command has a new server, and a VM is added before each call.',
+      'The seconds are the means of the calls after the first, which may build an index.',
+    ],
+  };
+}
+
+function memoryTableOf({ name, large: { vms, sizes } }: Build): Table {
+  const atStart = sizes[START]?.live ?? Number.NaN;
+  return {
+    title: `Memory of the server with ${formatNumber(vms, 0)} VMs, ${name}`,
+    head: ['after', 'in use, MiB', '÷ at the start', 'resident, MiB'],
+    rows: Object.entries(sizes).map(([after, { live, resident }]) => [
+      after,
+      formatNumber(live, 1),
+      formatNumber(live / atStart, 3),
+      formatNumber(resident, 0),
+    ]),
+    notes: [
+      'One server answers the commands in this order. The memory in use is its heap and buffers after a full garbage collection.',
     ],
   };
 }

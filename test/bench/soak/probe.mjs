@@ -1,5 +1,5 @@
 // @ts-check
-// Loaded into a process of the soak, which runs with --expose-gc. It answers each message with one of its own.
+// Loaded into a process of `soak` or `commands`, which runs with --expose-gc. It answers each message with one of its own.
 const { now } = Date;
 const { setInterval, clearInterval } = globalThis;
 /** @type {Map<unknown, () => void>} */
