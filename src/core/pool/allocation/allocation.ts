@@ -1,26 +1,5 @@
 import type { Attributes, Owner } from '../events/events.ts';
 
-const NONE: Attributes = {};
-export const ATTRIBUTE_NAMES = [
-  'hostname',
-  'mac',
-  'description',
-  'tags',
-  'expires_at',
-  'ttl',
-  'prefix_length',
-  'missing_since',
-  'host',
-  'migrating_to',
-  'running_since',
-  'epoch',
-  'linked_uuid',
-  'allocated_by',
-  'floating',
-  'lifetime',
-  'meta',
-] as const satisfies readonly (keyof Attributes)[];
-
 /**
  * An address, or a range without gaps, that is assigned to an owner. Immutable: an update replaces the object. Two objects
  * with the same offset and time represent the same allocation.
@@ -68,16 +47,29 @@ export class Allocation implements Owner {
   }
 }
 
-/** Copies only the attribute fields of an object, and omits undefined values. */
+/**
+ * Copies only the attribute fields of an object, and omits undefined values. Every read of an allocation calls this, and a loop over the
+ * names would take several times as long.
+ */
 export function attributesOf(source: Attributes): Attributes {
-  const { hostname, mac, description, tags, expires_at, ttl, prefix_length, missing_since, host } = source;
-  const rare = missing_since ?? host ?? source.epoch ?? source.allocated_by ?? source.floating ?? source.meta;
-  const others = mac ?? description ?? tags ?? expires_at ?? ttl ?? prefix_length ?? rare ?? source.linked_uuid;
-  if ((others ?? source.lifetime ?? source.migrating_to ?? source.running_since) === undefined) {
-    return hostname === undefined ? NONE : { hostname }; // the common case
-  }
-  const picked: Record<string, unknown> = {};
-  for (const name of ATTRIBUTE_NAMES) if (source[name] !== undefined) picked[name] = source[name];
+  const picked: { -readonly [Name in keyof Attributes]: Attributes[Name] } = {};
+  if (source.hostname !== undefined) picked.hostname = source.hostname;
+  if (source.mac !== undefined) picked.mac = source.mac;
+  if (source.description !== undefined) picked.description = source.description;
+  if (source.tags !== undefined) picked.tags = source.tags;
+  if (source.expires_at !== undefined) picked.expires_at = source.expires_at;
+  if (source.ttl !== undefined) picked.ttl = source.ttl;
+  if (source.prefix_length !== undefined) picked.prefix_length = source.prefix_length;
+  if (source.missing_since !== undefined) picked.missing_since = source.missing_since;
+  if (source.host !== undefined) picked.host = source.host;
+  if (source.migrating_to !== undefined) picked.migrating_to = source.migrating_to;
+  if (source.running_since !== undefined) picked.running_since = source.running_since;
+  if (source.epoch !== undefined) picked.epoch = source.epoch;
+  if (source.linked_uuid !== undefined) picked.linked_uuid = source.linked_uuid;
+  if (source.allocated_by !== undefined) picked.allocated_by = source.allocated_by;
+  if (source.floating !== undefined) picked.floating = source.floating;
+  if (source.lifetime !== undefined) picked.lifetime = source.lifetime;
+  if (source.meta !== undefined) picked.meta = source.meta;
   return picked;
 }
 

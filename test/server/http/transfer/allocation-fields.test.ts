@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
 import { AllocationRecord } from '../../../../src/api/schemas/exports.ts';
 import { ALLOCATION_METADATA } from '../../../../src/api/schemas/metadata.ts';
-import { ATTRIBUTE_NAMES } from '../../../../src/core/pool/allocation/allocation.ts';
+import { ATTRIBUTE_NAMES } from '../../../core/pool/allocation/attribute-names.ts';
 import { disarm, loadBackup, restoreFolder } from '../../../../src/server/migration/restore.ts';
 import { Place } from '../../../core/store/journal/place.ts';
 import { createTestApp, NOW } from '../../../support/app.ts';
