@@ -170,8 +170,8 @@ export class ByteReader {
 }
 
 function textAt(bytes: Uint8Array, start: number, length: number, isWide: boolean): string {
-  const codes: number[] = [];
-  for (let index = 0; index < length; index++) codes.push(codeAt(bytes, start, index, isWide));
+  const codes = new Array<number>(length);
+  for (let index = 0; index < length; index++) codes[index] = codeAt(bytes, start, index, isWide);
   return String.fromCharCode(...codes);
 }
 

@@ -117,6 +117,11 @@ export class SlabAllocator {
     this.#block(slot).marks |= bits;
   }
 
+  /** Counts the used slots of the blocks that have one of these bits. */
+  countMarked(bits: number): number {
+    return this.#blocks.reduce((count, block) => count + (block && block.marks & bits ? block.used : 0), 0);
+  }
+
   marksOf(slot: number): number {
     return this.#block(slot).marks;
   }
@@ -243,7 +248,11 @@ class Block {
 
   usedPlaces(): number[] {
     const free = this.freePlaces();
-    return Array.from({ length: this.#touched }, (_, index) => index * this.units).filter((place) => !free.has(place));
+    const places: number[] = [];
+    for (let place = 0; place < this.#touched * this.units; place += this.units) {
+      if (!free.has(place)) places.push(place);
+    }
+    return places;
   }
 
   release(place: number): void {

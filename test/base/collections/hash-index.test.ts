@@ -37,6 +37,14 @@ describe('HashIndex', () => {
     });
   }
 
+  it('HashIndex keeps its entries if it has reserved too little room, or reserves room again', () => {
+    const index = new HashIndex((number, text) => String(number) === text, 99);
+    index.reserve(2000);
+    for (let number = 1; number <= 5000; number++) index.add(String(number), number);
+    index.reserve(10_000);
+    for (let number = 1; number <= 5000; number++) assert.equal(index.get(String(number)), number);
+  });
+
   it('HashIndex grows to 50,000 entries and shrinks to none without losing an entry', () => {
     const name = (number: number): string => `vm-${String(number).padStart(6, '0')}`;
     const index = new HashIndex((number, text) => name(number) === text, 99);

@@ -8,6 +8,8 @@ interface Named {
 
 /** Returns the host name, the PTR name, and the aliases of an allocation, each as {@link canonicalHost} spells it. */
 export function storedNamesOf({ hostname, meta }: Named): string[] {
-  const names = meta ? [hostname, meta.ptr, ...(meta.aliases ?? [])] : [hostname];
-  return names.filter((name) => name !== undefined).map(canonicalHost);
+  const names = hostname === undefined ? [] : [canonicalHost(hostname)];
+  if (meta?.ptr !== undefined) names.push(canonicalHost(meta.ptr));
+  if (meta?.aliases) names.push(...meta.aliases.map(canonicalHost));
+  return names;
 }

@@ -23,15 +23,20 @@ import type { AllocationMetadata } from '../network/metadata.ts';
 import { AllocationTally } from './tally.ts';
 import type { VmIndex } from './vm-index.ts';
 
-const NUMBERS: readonly string[] = [
-  'expires_at',
-  'ttl',
-  'prefix_length',
-  'missing_since',
-  'epoch',
-  'running_since',
-] satisfies RecordFact[];
-const JSONS: readonly string[] = ['tags', 'floating', 'meta'] satisfies RecordFact[];
+/** Parses the facts that are not texts. */
+const PARSERS: Partial<Record<RecordFact, (text: string) => unknown>> = {
+  expires_at: Number,
+  ttl: Number,
+  prefix_length: Number,
+  missing_since: Number,
+  epoch: Number,
+  running_since: Number,
+  tags: JSON.parse,
+  floating: JSON.parse,
+  meta: JSON.parse,
+};
+
+type Facts = Attributes & Partial<Record<'more' | 'nic' | 'key' | 'id', string>>;
 
 /**
  * Stores each allocation as bytes in a slot of a {@link SlabAllocator}; the slot's number is its record number. With a VM ID of 17
@@ -74,7 +79,7 @@ export class AllocationRecords implements Bounds<number> {
   /** @param seed the seed for hashing IDs; it should be random if clients choose them */
   constructor(seed = 0) {
     this.#seed = seed;
-    this.#byId = new HashIndex((record, id) => this.#fact(record, 'id') === id, seed);
+    this.#byId = new HashIndex((record, id) => this.#fact(record, NUMBER_OF.id) === id, seed);
   }
 
   /** The index by name. It is created on first use, so that a site that never asks for a name does not pay for it. */
@@ -139,14 +144,14 @@ export class AllocationRecords implements Bounds<number> {
 
   /** Frees a record; its number may be reused. */
   delete(record: number): void {
-    if (this.#open(record).byte() & HAS_ID) this.#byId.delete(this.#fact(record, 'id') ?? '', record);
+    if (this.#open(record).byte() & HAS_ID) this.#byId.delete(this.#fact(record, NUMBER_OF.id) ?? '', record);
     this.#names?.delete(record);
     this.#slabs.free(record);
   }
 
   /** Returns the records with this stored ID, each with its network's ID. There are two while a network is being replaced. */
   withId(id: string): { readonly network: string; readonly record: number }[] {
-    return this.#byId.all(id).map((record) => ({ network: this.#fact(record, 'network') ?? '', record }));
+    return this.#byId.all(id).map((record) => ({ network: this.#fact(record, NUMBER_OF.network) ?? '', record }));
   }
 
   /**
@@ -166,18 +171,19 @@ export class AllocationRecords implements Bounds<number> {
     const reader = this.#open(record);
     const offset = reader.whole(reader.byte() & OFFSET_LENGTH);
     const vm_id = reader.text();
-    const facts: (string | undefined)[] = [];
+
+    const facts: Record<string, unknown> = {};
     const end = this.#slabs.endOf(record);
-    for (let fact = nextFact(reader, end); fact > 0; fact = nextFact(reader, end)) facts[fact - 1] = reader.text();
-    const allocated_at = this.#slabs.doubleOf(record);
-    const [hostname] = facts;
-    if (facts.length <= 1) {
-      const attributes = hostname === undefined ? {} : { hostname }; // the common case
-      return new Allocation({ vm_id, nic: '' }, offset, offset, allocated_at, attributes);
+    for (let number = nextFact(reader, end); number > 0; number = nextFact(reader, end)) {
+      const name = FACTS[number - 1] as RecordFact;
+      const parse = PARSERS[name];
+      facts[name] = parse ? parse(reader.text()) : reader.text();
     }
-    const attributes = named(facts); // the constructor of Allocation picks out the attributes
-    const { more = 0, nic = '', key, id } = attributes;
-    return new Allocation({ vm_id, nic, key }, offset, offset + BigInt(more), allocated_at, attributes, id);
+
+    const { more, nic = '', key, id } = facts as Facts;
+    const last = more === undefined ? offset : offset + BigInt(more);
+    // The constructor picks out the attributes.
+    return new Allocation({ vm_id, nic, key }, offset, last, this.#slabs.doubleOf(record), facts, id);
   }
 
   offset(record: number): bigint {
@@ -189,12 +195,12 @@ export class AllocationRecords implements Bounds<number> {
     const reader = this.#open(record);
     const head = reader.byte();
     const offset = reader.whole(head & OFFSET_LENGTH);
-    return head & IS_RANGE ? offset + BigInt(this.#fact(record, 'more') ?? 0) : offset;
+    return head & IS_RANGE ? offset + BigInt(this.#fact(record, NUMBER_OF.more) ?? 0) : offset;
   }
 
   /** When the lease expires; milliseconds since 1970. Undefined: never. */
   expiresAt(record: number): number | undefined {
-    const text = this.#fact(record, 'expires_at');
+    const text = this.#fact(record, NUMBER_OF.expires_at);
     return text === undefined ? undefined : Number(text);
   }
 
@@ -218,16 +224,18 @@ export class AllocationRecords implements Bounds<number> {
   }
 
   linkedUuid(record: number): string | undefined {
-    return this.#fact(record, 'linked_uuid');
+    return this.#fact(record, NUMBER_OF.linked_uuid);
   }
 
   /** The host of a record, and the target of its migration. */
   hostsOf(record: number): string[] {
-    return [this.#fact(record, 'host'), this.#fact(record, 'migrating_to')].filter((name) => name !== undefined);
+    return [this.#fact(record, NUMBER_OF.host), this.#fact(record, NUMBER_OF.migrating_to)].filter(
+      (name) => name !== undefined,
+    );
   }
 
   mac(record: number): string | undefined {
-    return this.#fact(record, 'mac');
+    return this.#fact(record, NUMBER_OF.mac);
   }
 
   hasMac(record: number, mac: string): boolean {
@@ -239,14 +247,14 @@ export class AllocationRecords implements Bounds<number> {
   }
 
   isPrefix(record: number): boolean {
-    return this.#fact(record, 'prefix_length') !== undefined;
+    return this.#fact(record, NUMBER_OF.prefix_length) !== undefined;
   }
 
   #namesOf(record: number): string[] {
-    const json = this.#fact(record, 'meta');
+    const json = this.#fact(record, NUMBER_OF.meta);
     const meta =
       json !== undefined && /"(?:aliases|ptr)"/.test(json) ? (JSON.parse(json) as AllocationMetadata) : undefined;
-    return storedNamesOf({ hostname: this.#fact(record, 'hostname'), meta });
+    return storedNamesOf({ hostname: this.#fact(record, NUMBER_OF.hostname), meta });
   }
 
   #write(fact: RecordFact, text: string): void {
@@ -260,13 +268,16 @@ export class AllocationRecords implements Bounds<number> {
     return this.#reader.open(this.#slabs.bytesOf(record), byteAt(record) + 8);
   }
 
-  #fact(record: number, wanted: RecordFact): string | undefined {
+  /** @param wanted the fact's number */
+  #fact(record: number, wanted: number): string | undefined {
+    if ((this.#slabs.marksOf(record) & (1 << wanted)) === 0) return undefined; // no record in this block has the fact
+
     const reader = this.#open(record);
     reader.skip(reader.byte() & OFFSET_LENGTH);
     reader.skipText();
     const end = this.#slabs.endOf(record);
     for (let fact = nextFact(reader, end); fact > 0; fact = nextFact(reader, end)) {
-      if (fact === NUMBER_OF[wanted]) return reader.text();
+      if (fact === wanted) return reader.text();
       reader.skipText();
     }
     return undefined;
@@ -276,18 +287,4 @@ export class AllocationRecords implements Bounds<number> {
 /** Reads the number of the next fact; 0 at the end. */
 function nextFact(reader: ByteReader, end: number): number {
   return reader.at < end ? reader.byte() : 0;
-}
-
-/** Converts the texts of facts, indexed by number, to an object with named and typed fields. */
-function named(
-  facts: readonly (string | undefined)[],
-): Attributes & Partial<Record<'more' | 'nic' | 'key' | 'id', string>> {
-  const values: Record<string, unknown> = {};
-  for (let index = 0; index < facts.length; index++) {
-    const text = facts[index];
-    const fact = FACTS[index];
-    if (text === undefined || fact === undefined) continue;
-    values[fact] = JSONS.includes(fact) ? JSON.parse(text) : NUMBERS.includes(fact) ? Number(text) : text;
-  }
-  return values;
 }

@@ -1,6 +1,7 @@
 import { HashIndex } from '../../../base/collections/hash-index.ts';
 import type { SlabAllocator } from '../../../base/collections/slab-allocator.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
+import { factMaskOf } from './record-cursor.ts';
 
 /** The cost of indexing one record; see {@link Steps}. */
 const ADD = 2;
@@ -18,6 +19,7 @@ export class DnsNameIndex {
     this.#slabs = slabs;
     this.#namesOf = namesOf;
     this.#index = new HashIndex(() => true, seed);
+    this.#index.reserve(slabs.countMarked(factMaskOf('hostname')));
   }
 
   /** Indexes the existing records. Records may change between two steps. Several callers may interleave, and each may stop at any step. */
