@@ -183,9 +183,8 @@ export class AddressSpace {
     if (!hosts.isComplete) for (const network of [...this.networks]) yield* network.indexHostsIn(hosts);
     hosts.isComplete = true;
 
-    const records = hosts.recordsOf(host);
-    if (records.size > limit) return undefined;
-    return [...records].flatMap(([record, id]) => locate(this.#networks.get(id), record));
+    if (hosts.countOf(host) > limit) return undefined;
+    return [...hosts.recordsOf(host)].flatMap(([record, id]) => locate(this.#networks.get(id), record));
   }
 
   /**
@@ -239,7 +238,7 @@ export class AddressSpace {
    */
   ofVm(vmId: string): LocatedAllocation[] {
     const ids = this.#records.vms?.networksOf(vmId);
-    const networks = ids?.flatMap((id) => this.#networks.get(id) ?? []).sort((a, b) => a.sequence - b.sequence);
+    const networks = ids && this.#networksWith(ids).sort((a, b) => a.sequence - b.sequence);
     const spellings = spellingsOf(vmId);
     const found: LocatedAllocation[] = [];
     for (const network of networks ?? this.networks) {
@@ -287,7 +286,7 @@ export class AddressSpace {
   candidatesFor(key: { readonly mac: string } | { readonly vmId: string }): Iterable<Network> {
     const { vms } = this.#records;
     const ids = 'mac' in key ? vms?.networksWithMac(key.mac) : vms?.networksOf(key.vmId);
-    return ids?.flatMap((id) => this.#networks.get(id) ?? []) ?? this.networks;
+    return ids ? this.#networksWith(ids) : this.networks;
   }
 
   /** Whether any allocation in the VRF has this MAC. */
@@ -464,7 +463,11 @@ export class AddressSpace {
   }
 
   #replacedBy({ network, merged = [] }: NetworksReshaped): Network[] {
-    return [network, ...merged].flatMap((id) => this.#networks.get(id) ?? []);
+    return this.#networksWith([network, ...merged]);
+  }
+
+  #networksWith(ids: readonly string[]): Network[] {
+    return ids.map((id) => this.#networks.get(id)).filter((network) => network !== undefined);
   }
 
   #replacementFor(event: NetworksReshaped): NetworkReplacement {

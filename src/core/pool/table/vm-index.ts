@@ -1,5 +1,6 @@
 import { HashIndex } from '../../../base/collections/hash-index.ts';
 import { foldVm } from '../../../base/uuid.ts';
+import { NetworkNumbers } from './network-numbers.ts';
 
 /**
  * Maps each VM and each MAC to the networks in which it has an allocation. An entry takes 11 to 13 bytes: the hash of the VM's ID or of the
@@ -8,9 +9,7 @@ import { foldVm } from '../../../base/uuid.ts';
 export class VmIndex {
   readonly #vms: HashIndex;
   readonly #macs: HashIndex;
-  readonly #numbers = new Map<string, number>();
-  /** The network IDs. The network with the number `n` is at index `n - 1`. */
-  readonly #ids: string[] = [];
+  readonly #networks = new NetworkNumbers();
 
   /** @param seed the hash seed */
   constructor(seed: number) {
@@ -29,23 +28,17 @@ export class VmIndex {
   }
 
   add(vmId: string, mac: string | undefined, network: string): void {
-    if (vmId !== '') this.#vms.add(foldVm(vmId), this.#numberOf(network));
-    if (mac !== undefined) this.#macs.add(mac, this.#numberOf(network));
+    if (vmId !== '') this.#vms.add(foldVm(vmId), this.#networks.numberOf(network));
+    if (mac !== undefined) this.#macs.add(mac, this.#networks.numberOf(network));
   }
 
   /** Reverses one {@link add}. */
   delete(vmId: string, mac: string | undefined, network: string): void {
-    if (vmId !== '') this.#vms.delete(foldVm(vmId), this.#numberOf(network));
-    if (mac !== undefined) this.#macs.delete(mac, this.#numberOf(network));
+    if (vmId !== '') this.#vms.delete(foldVm(vmId), this.#networks.numberOf(network));
+    if (mac !== undefined) this.#macs.delete(mac, this.#networks.numberOf(network));
   }
 
   #idsOf(numbers: readonly number[]): string[] {
-    return [...new Set(numbers)].flatMap((number) => this.#ids[number - 1] ?? []);
-  }
-
-  #numberOf(network: string): number {
-    let number = this.#numbers.get(network);
-    if (number === undefined) this.#numbers.set(network, (number = this.#ids.push(network)));
-    return number;
+    return [...new Set(numbers)].map((number) => this.#networks.idOf(number));
   }
 }

@@ -9,6 +9,7 @@ import { isOnHost } from '../../../../src/core/pool/decide/host.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { violation } from '../../../../src/core/pool/rules/invariants.ts';
 import { snapshotOf } from '../../../../src/core/pool/snapshot/snapshot.ts';
+import { HostIndex } from '../../../../src/core/pool/table/host-index.ts';
 import { Random, SEED } from '../../../faults/random.ts';
 import { sized } from '../../../support/size.ts';
 import { decideAny } from '../any-change.ts';
@@ -48,6 +49,25 @@ it(`the indexes by host and by name match a full scan after any sequence of chan
     assert.equal(check(copy), check(pool));
   }
   assert.ok(compared > 1000, `only ${compared} allocations were compared`);
+});
+
+it(`a host's list of records stays complete while it grows and shrinks, seed ${SEED}`, () => {
+  const random = new Random(SEED);
+  const index = new HostIndex();
+  const model = new Map<number, string>();
+
+  for (let step = 0; step < 2000; step++) {
+    const record = 2 ** 32 - 1 - random.below(300);
+    if (random.below(2000) < step) {
+      index.delete('hv1', record);
+      model.delete(record);
+    } else {
+      index.add('hv1', record, `net-${record % 7}`);
+      model.set(record, `net-${record % 7}`);
+    }
+    assert.deepEqual(new Map(index.recordsOf('hv1')), model);
+    assert.equal(index.countOf('hv1'), model.size);
+  }
 });
 
 /** Returns a random change in which most allocations get a host and names. */
