@@ -42,6 +42,8 @@ const VERSION = 3;
 const LINES_A_TURN = 256;
 /** The maximum number of networks in `use`, and in `places`, on one line of an index. */
 const NETWORKS_A_LINE = 500;
+/** If `places` is larger, it begins on the second line, because a search for a VM or an address parses the first line of every index. */
+const PLACES_IN_HEAD = 1000;
 const NEWLINE = 0x0a;
 
 /** The index of a segment, with the fields that identify the segment. */
@@ -117,6 +119,8 @@ function* soundLinesOf(file: Buffer): Generator<StoredLine, undefined> {
 }
 
 function* storedLinesOf({ use, places }: SegmentIndex): Generator<StoredLine> {
+  if (places.size > PLACES_IN_HEAD) yield { use: {}, places: [], more: true };
+
   const hours = use[Symbol.iterator]();
   const blocks = places[Symbol.iterator]();
   for (let isLast = false; !isLast;) {

@@ -27,11 +27,16 @@ async function written(t: TestContext) {
 describe('the index of a segment with many networks', () => {
   it('the index of a history file with many networks is written as several lines, and is read back completely', async (t) => {
     const { dir, segment, index, lines } = await written(t);
-    assert.equal(lines.length, 3);
+    assert.equal(lines.length, 4);
     const read = (await readIndex(dir, segment))!;
     assert.deepEqual([...read.use], [...index.use]);
     assert.deepEqual(read.places.stored(), index.places.stored());
     assert.ok((await readIndexHead(dir, segment))?.filter.mayHold('network', 'n1199'));
+  });
+
+  it('the first line of a large index, which most searches parse, lists no networks', async (t) => {
+    const { lines } = await written(t);
+    assert.doesNotMatch(lines[0]!, /"n0"/);
   });
 
   it("a history file's index is rejected if any of its lines is missing", async (t) => {
