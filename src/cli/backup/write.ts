@@ -13,8 +13,8 @@ export interface WrittenBackup extends LoadedBackup {
   readonly size: number;
 }
 
-/** gzip level 4 gives half the size of level 1, and takes a third longer. */
-const COMPRESSION = { level: 4 } as const;
+/** gzip level 4 takes about twice as long as level 2, and saves less than a twentieth of the size. */
+const COMPRESSION = { level: 2 } as const;
 
 /**
  * Writes a backup to a file that only its owner can read, and verifies it by reading it back. An existing file is replaced only after that

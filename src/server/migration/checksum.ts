@@ -44,13 +44,26 @@ class Sum {
   /** Reused, because a new buffer for each event takes longer than its hash. */
   readonly #digest = Buffer.alloc(4 * LANES);
 
+  #names: readonly string[] = [];
+  #sortedNames: readonly string[] = [];
+
   add(event: DomainEvent): void {
-    const text = JSON.stringify(Object.entries(event).sort(([a], [b]) => (a < b ? -1 : 1)));
+    const text = JSON.stringify(this.#sortedNamesOf(event).map((name) => [name, event[name as keyof DomainEvent]]));
     this.#digest.write(hash('sha256', text), 'hex');
     for (let i = 0; i < LANES; i++) this.#lanes[i] = ((this.#lanes[i] ?? 0) + this.#digest.readUInt32BE(4 * i)) >>> 0;
   }
 
   get hex(): string {
     return [...this.#lanes].map((lane) => lane.toString(16).padStart(8, '0')).join('');
+  }
+
+  /** Most events have the same fields as the one before, and sorting them takes longer than the hash. */
+  #sortedNamesOf(event: DomainEvent): readonly string[] {
+    const names = Object.keys(event);
+    if (names.length !== this.#names.length || names.some((name, index) => name !== this.#names[index])) {
+      this.#names = names;
+      this.#sortedNames = names.toSorted();
+    }
+    return this.#sortedNames;
   }
 }
