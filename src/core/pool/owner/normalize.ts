@@ -10,7 +10,10 @@ import { foldVm, isUuid } from '../../../base/uuid.ts';
  * owners are stored in all lower or all upper case; mixed-case UUIDs occur only in data from earlier releases.
  */
 export function spellingsOf(vm_id: string): readonly string[] {
-  return isUuid(vm_id) ? [...new Set([vm_id, vm_id.toLowerCase(), vm_id.toUpperCase()])] : [vm_id];
+  const spellings = [vm_id];
+  if (!isUuid(vm_id)) return spellings;
+  for (const other of [vm_id.toLowerCase(), vm_id.toUpperCase()]) if (!spellings.includes(other)) spellings.push(other);
+  return spellings;
 }
 
 /** Like {@link foldVm}, but leaves a mixed-case UUID unchanged, because an owner may be stored under that exact spelling. */

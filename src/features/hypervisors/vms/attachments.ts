@@ -19,7 +19,7 @@ import { HOUR_MS } from '../../../base/time-units.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
-import type { Vm, VmAddress } from './vm.ts';
+import { addressesOfVm, type Vm, type VmAddress } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** The networks that a CNI configuration names. */
@@ -210,7 +210,7 @@ function keptForRestart(event: PoolEvent): PoolEvent {
   return event.type === 'ip_released' ? { ...event, sticky_until: event.sticky_until ?? event.at + RESTART_MS } : event;
 }
 
-function addressesOf({ nics }: Vm, key: string): VmAddress[] {
-  const all = nics.flatMap(({ addresses }) => addresses);
+function addressesOf(vm: Vm, key: string): VmAddress[] {
+  const all = addressesOfVm(vm);
   return all.filter(({ allocation }) => attachmentKeysOf(allocation.attributes).includes(key));
 }

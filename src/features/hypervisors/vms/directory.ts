@@ -153,7 +153,7 @@ export class VmDirectory {
 
   #assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
     const vm = this.#finder.assemble(vmId, allocations);
-    const [vmid] = allocations.flatMap((each) => this.vmidOf(each) ?? []);
+    const vmid = allocations.map((each) => this.vmidOf(each)).find((each) => each !== undefined);
     return vmid === undefined ? vm : { ...vm, vmid };
   }
 
@@ -226,14 +226,16 @@ export class VmDirectory {
 
     const large = new Set<string>(); // VMs with many addresses that were already listed, on this page or an earlier one
     for await (const slice of this.#listing.list(scope, { ...filter, text: name && stemOf(name), names })) {
-      yield slice.filter(matches).flatMap((located) => {
+      const found: Match[] = [];
+      for (const located of slice) {
         const vmId = located.allocation.vm_id;
-        if (vmId === '' || large.has(vmId)) return [];
+        if (vmId === '' || large.has(vmId) || !matches(located)) continue;
         const allocations = this.#current(scope, { vmId, vrf });
         if (allocations.length > FEW_ADDRESSES) large.add(vmId);
         const first = allocations.find(matches);
-        return first && isSameAllocation(first, located) ? [{ first: located, allocations }] : [];
-      });
+        if (first && isSameAllocation(first, located)) found.push({ first: located, allocations });
+      }
+      yield found;
     }
   }
 

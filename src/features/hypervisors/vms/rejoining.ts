@@ -4,7 +4,7 @@ import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { AttributesSpec } from '../../../core/pool/decide/update.ts';
 import type { IpReleased } from '../../../core/pool/events/events.ts';
-import { highestEpochOf, type Vm } from './vm.ts';
+import { addressesOfVm, highestEpochOf, type Vm } from './vm.ts';
 
 /**
  * Follows a declared NIC that has since got another name or another MAC, and a lease that has since been renewed. The address would have
@@ -75,7 +75,7 @@ export function positionChangeOf(
 
 /** Returns what a restored address takes from its VM: the host, the link, the instance, and the choice of the primary NIC. */
 export function changeForVm({ host, migratingTo, linkedUuid, nics }: Vm, { nic }: IpReleased): AttributesSpec {
-  const all = nics.flatMap(({ addresses }) => addresses);
+  const all = addressesOfVm({ nics });
   const instance = all.map(({ allocation }) => instanceOf(allocation.attributes)).find(Boolean);
   const hasOtherPrimary = all.some(({ allocation }) => allocation.nic !== nic && allocation.attributes.meta?.primary);
   return {

@@ -8,6 +8,7 @@
  * use cases. After a request, guest-warnings.ts and name-warnings.ts report the settings and names that will not reach the guest or DNS.
  */
 
+import { joined } from '../../../base/collections/joined.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { findTwin } from '../../../core/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../../core/renumbering/table.ts';
@@ -118,10 +119,11 @@ export class VmFinder {
   assemble(vmId: string, allocations: readonly LocatedAllocation[]): Vm {
     const sorted = inOrderOfNics(allocations);
     const nics = new Map<string, VmAddress[]>();
-    const interfaceOf = this.#interfaces(sorted);
+    let guessInterface: ((located: LocatedAllocation) => string) | undefined;
     for (const located of sorted) {
       const { network, allocation } = located;
-      const key = `${network.vrf} ${nicNameOf(located)} ${interfaceOf(located)}`;
+      const interfaceKey = ownMacOf(located) ?? (guessInterface ??= this.#interfaces(sorted))(located);
+      const key = `${network.vrf} ${nicNameOf(located)} ${interfaceKey}`;
       const isDeclared = declaredPosition(allocation.attributes) !== undefined;
       const address = { network, allocation, isDeclared, replacedBy: this.#replacementOf(located, sorted) };
       nics.getOrInsert(key, []).push(address);
@@ -158,22 +160,22 @@ export class VmFinder {
   }
 
   /**
-   * Returns a function that tells apart interfaces with the same NIC name, by returning a key for each address. The key is normally the
-   * address's MAC. An address that is floating or has no MAC gets the MAC of its NIC name in its realm, if there is exactly one. Otherwise
-   * all such addresses with that NIC name and realm share a key.
+   * Interfaces with the same NIC name are told apart by their MACs. This returns a function that gives a key to an address that is
+   * floating or has no MAC: the MAC of its NIC name in its realm, if there is exactly one. Otherwise all such addresses with that NIC name
+   * and realm share a key.
    */
   #interfaces(all: readonly LocatedAllocation[]): (located: LocatedAllocation) => string {
     if (all.length === 1) return () => '';
     const groupOf = (located: LocatedAllocation) => `${this.#realms.keyOf(located.network)} ${nicNameOf(located)}`;
     const macs = new Map<string, Set<string>>();
     for (const located of all) {
-      const group = groupOf(located);
-      for (const mac of macsOf([located])) macs.getOrInsertComputed(group, () => new Set()).add(mac);
+      const mac = ownMacOf(located);
+      if (mac !== undefined) macs.getOrInsertComputed(groupOf(located), () => new Set()).add(mac);
     }
     return (located) => {
       const group = groupOf(located);
       const [first = group, second] = macs.get(group) ?? [];
-      return macsOf([located])[0] ?? (second === undefined ? first : group);
+      return second === undefined ? first : group;
     };
   }
 
@@ -187,6 +189,10 @@ export class VmFinder {
     const isAborting = (isOld ? own : this.#renumberings.all.get(partner))?.status === 'aborting';
     return isOld === isAborting ? undefined : twin.network.ipAt(twin.allocation.offset);
   }
+}
+
+export function addressesOfVm({ nics }: Pick<Vm, 'nics'>): VmAddress[] {
+  return joined(nics.map(({ addresses }) => addresses));
 }
 
 /** Derives the host name, the host, and the migration target of a VM from its allocations. */
@@ -224,20 +230,22 @@ export function isSameAllocation(a: LocatedAllocation, b: LocatedAllocation): bo
   return a.network === b.network && a.allocation.offset === b.allocation.offset;
 }
 
-/** Returns the distinct MACs of the VM's own interfaces. The MAC of a floating address belongs to a service, and is left out. */
+/** Returns the distinct MACs of the VM's own interfaces. */
 export function macsOf(all: readonly LocatedAllocation[]): string[] {
-  const macs = new Set<string>();
-  for (const { allocation } of all) {
-    const { mac, floating } = allocation.attributes;
-    if (mac !== undefined && !floating) macs.add(mac);
-  }
-  return [...macs];
+  return [...new Set(all.map(ownMacOf))].filter((mac) => mac !== undefined);
+}
+
+/** The MAC of a floating address belongs to a service, and not to the VM. */
+function ownMacOf({ allocation: { attributes } }: LocatedAllocation): string | undefined {
+  return attributes.floating ? undefined : attributes.mac;
 }
 
 function nicOf(addresses: VmAddress[]): VmNic {
   const [first] = addresses;
   const isFloating = addresses.every(({ allocation }) => allocation.attributes.floating);
-  const mac = isFloating ? first?.allocation.attributes.mac : macsOf(addresses)[0];
+  const mac = isFloating
+    ? first?.allocation.attributes.mac
+    : addresses.map(ownMacOf).find((each) => each !== undefined);
   const position = first && declaredPosition(first.allocation.attributes);
   return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byRank) };
 }

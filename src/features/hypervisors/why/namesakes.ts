@@ -4,17 +4,16 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { additionalNicName } from '../../../core/pool/owner/nic-name.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { VmDirectory } from '../vms/directory.ts';
-import type { Vm } from '../vms/vm.ts';
+import { addressesOfVm, type Vm } from '../vms/vm.ts';
 import type { LinkFindings } from './finding.ts';
 import type { WhySubject } from './subject.ts';
 
-const addressesOf = ({ nics }: Vm) => nics.flatMap(({ addresses }) => addresses);
 const lacksMac = ({ nics }: Vm) => nics.every(({ mac }) => mac === undefined);
 
 /** Returns the command that takes an address from another VM, and gives it to `vm` as an additional address. */
 export function claimCommand(vm: Vm, network: Network, ip: string): string {
   const name = additionalNicName(
-    addressesOf(vm).flatMap((each) => (each.network === network ? each.allocation.nic : [])),
+    addressesOfVm(vm).flatMap((each) => (each.network === network ? each.allocation.nic : [])),
   );
   return command('allocation claim', ip, '--vm', vm.id, '--nic', name, '--force', ...vrfFlagOf(network.vrf));
 }
@@ -37,9 +36,9 @@ export async function withNamesake(
     const [entered, started] = link === 'mac' ? [vm, other] : [other, vm];
     const where = other.host === undefined ? '' : ` on ${other.host}`;
     const text = `${finding.text}. VM ${other.id}${where} has the same name`;
-    if (!lacksMac(entered) || !hasStarted(addressesOf(started))) return { ...findings, [link]: { ...finding, text } };
+    if (!lacksMac(entered) || !hasStarted(addressesOfVm(started))) return { ...findings, [link]: { ...finding, text } };
 
-    const ips = addressesOf(entered).map((each) => each.network.ipAt(each.allocation.offset));
+    const ips = addressesOfVm(entered).map((each) => each.network.ipAt(each.allocation.offset));
     const vrf = vrfFlagOf(network.vrf);
     const merge = `${command('vm delete', entered.id, ...vrf)} && ${command('vm set', started.id, '--ip', ips.join(), '--replace', ...vrf)}`;
     const [only = '', another] = ips;

@@ -10,7 +10,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import { isLimited, type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { describeVm } from '../../../core/engine/wording/vm-words.ts';
-import type { Vm, VmReference } from '../vms/vm.ts';
+import { addressesOfVm, type Vm, type VmReference } from '../vms/vm.ts';
 import type { LinkFinding } from './finding.ts';
 import type { ChainsOptions } from './options.ts';
 import { ratingOf } from './ratings.ts';
@@ -104,7 +104,7 @@ class ProblemList {
     const [code, severity] = ratingOf(finding) ?? [];
     if (code === undefined || severity === undefined || this.#omitted.has(code)) return;
 
-    const [first] = vm.nics.flatMap(({ addresses }) => addresses);
+    const [first] = addressesOfVm(vm);
     const { text, headline = first ? `${describeVm(first.allocation)}: ${text}` : text, isEffect = false } = finding;
     const key = [code, severity, finding.cause ?? headline].join(' ');
     const known = this.#byCause.get(key);

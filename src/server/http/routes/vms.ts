@@ -10,7 +10,7 @@ import type { VmChangeOptions } from '../../../features/hypervisors/vms/commit.t
 import type { VmEdit } from '../../../features/hypervisors/vms/edits.ts';
 import type { UseCases } from '../../use-cases.ts';
 import type { DeclarationResult } from '../../../features/hypervisors/vms/changes.ts';
-import type { Vm } from '../../../features/hypervisors/vms/vm.ts';
+import { addressesOfVm, type Vm } from '../../../features/hypervisors/vms/vm.ts';
 import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -28,7 +28,7 @@ const FAMILIES = { '4': 4, '6': 6 } as const;
 const TAKEN_OVER =
   'Nothing was released, because another instance has taken over this VM. To release it anyway, leave out instance';
 
-const addressesOf = (vm: Vm | undefined) => vm?.nics.flatMap(({ addresses }) => addresses) ?? [];
+const addressesOf = (vm: Vm | undefined) => (vm ? addressesOfVm(vm) : []);
 
 /** The handlers of VMs. */
 export function vmHandlers(

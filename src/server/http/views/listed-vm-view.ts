@@ -2,7 +2,7 @@ import type { ListedVm, Vm as VmResponse } from '../../../api/schemas/vms.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import type { ListConflict } from '../../../core/host-lists/findings.ts';
 import type { SeenConflict, Sightings } from '../../../features/hypervisors/sightings/sightings.ts';
-import type { Vm } from '../../../features/hypervisors/vms/vm.ts';
+import { addressesOfVm, type Vm } from '../../../features/hypervisors/vms/vm.ts';
 import type { ProviderConflict } from '../../../features/hypervisors/why/other-conflicts.ts';
 
 /** Returns a test of whether a VM is part of a conflict that hosts or providers have reported, and that no agent need have seen. */
@@ -20,12 +20,12 @@ export function conflictTestOf(
 }
 
 /** Returns the fields that only the list has: a VM's age, and what agents and lists of live VMs have reported about it. */
-export function viewObserved(sightings: Sightings, { nics }: Vm): Omit<ListedVm, keyof VmResponse> {
+export function viewObserved(sightings: Sightings, vm: Vm): Omit<ListedVm, keyof VmResponse> {
   const observed: Omit<ListedVm, keyof VmResponse> = {};
   let conflict: SeenConflict | undefined;
   let seenAt = 0;
   let allocatedAt = Infinity;
-  for (const { network, allocation } of nics.flatMap(({ addresses }) => addresses)) {
+  for (const { network, allocation } of addressesOfVm(vm)) {
     allocatedAt = Math.min(allocatedAt, allocation.allocated_at);
     if (allocation.attributes.missing_since !== undefined) observed.missing = true;
     const last = sightings.last(network, allocation.offset);

@@ -4,7 +4,7 @@ import type { GivenUpAddress } from '../../../features/hypervisors/vms/replacer.
 import { guestMetadataOf, guestPrefixLength } from '../../../features/ipam/networks/networks.ts';
 import { vmDescriptionOf } from '../../../features/hypervisors/vms/names.ts';
 import { primaryIndexOf } from '../../../features/hypervisors/vms/primary.ts';
-import type { Vm, VmAddress } from '../../../features/hypervisors/vms/vm.ts';
+import { addressesOfVm, type Vm, type VmAddress } from '../../../features/hypervisors/vms/vm.ts';
 
 type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 
@@ -77,6 +77,6 @@ export class VmViews {
 }
 
 function descriptionOf(nics: Vm['nics']): Pick<VmResponse, 'description'> {
-  const description = vmDescriptionOf(nics.flatMap(({ addresses }) => addresses));
+  const description = vmDescriptionOf(addressesOfVm({ nics }));
   return description === undefined ? {} : { description };
 }
