@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { describe, it } from 'node:test';
 import { Output } from '../../src/cli/output/output.ts';
@@ -48,6 +49,25 @@ const listed = (view?: Parameters<typeof written>[1], things: readonly Thing[] =
   written((out) => out.list(things, LISTED), view);
 
 describe('output.list', () => {
+  it('a list writes the rows that have arrived together, before it waits for more, warns, or fails', async () => {
+    const writes: string[] = [];
+    const sink = new PassThrough().on('data', (chunk: Buffer) => writes.push(chunk.toString()));
+    const out = new Output({ stdout: sink, stderr: sink }, { format: 'name' });
+    const things = (...names: string[]) => names.map((name) => ({ name, size: 0 }));
+
+    async function* arriving() {
+      yield* things('a', 'b');
+      await once(sink, 'data');
+      yield* things('c', 'd');
+      out.note('note');
+      yield* things('e', 'f');
+      throw new Error('interrupted');
+    }
+
+    await assert.rejects(out.list(arriving(), LISTED), /interrupted/);
+    assert.deepEqual(writes, ['a\nb\n', 'c\nd\n', 'note\n', 'e\nf\n']);
+  });
+
   it('the CLI replaces control characters in CSV output with "?" in a terminal, but leaves them unchanged in a pipe', async () => {
     const things = [{ name: 'a\u001b[2J\rb', size: 1 }];
     assert.equal(await listed({ format: 'csv', columns: 80 }, things), 'name,size\n"a?[2J?b",1.0\n');

@@ -86,8 +86,9 @@ async function* withLabels(
   labels: readonly string[],
 ): AsyncGenerator<NetworkAllocation, void> {
   for await (const each of all) {
-    const own = Object.entries(each.labels ?? {}).flatMap(([key, value]) => [key, `${key}=${value}`]);
-    if (labels.every((label) => own.includes(label))) yield each;
+    const has = (label: string) =>
+      Object.entries(each.labels ?? {}).some(([key, value]) => label === key || label === `${key}=${value}`);
+    if (labels.every(has)) yield each;
   }
 }
 

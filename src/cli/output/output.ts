@@ -34,6 +34,8 @@ export class Output {
   readonly loadNames: (() => Promise<NetworkNamer>) | undefined;
   /** Set once a note has had to wait for the names of networks. Later output waits for it, to keep the order. */
   #notes: Promise<unknown> | undefined;
+  /** While a list is printed, the rows that are not written yet. A system call for each row would take longer than formatting it. */
+  #rows: string | undefined;
 
   constructor({ stdout, stderr }: Streams, view: ListView, loadNames?: () => Promise<NetworkNamer>) {
     this.stdout = stdout;
@@ -74,6 +76,7 @@ export class Output {
 
   /** Prints a line on stderr, where it does not mix with the result. */
   note(text: string): void {
+    this.#writeRows();
     const print = (line: string) => this.stderr.write(`${line}\n`);
     if (this.#notes || (this.loadNames && hasNetworkId(text))) {
       this.#notes = this.flush().then(async () => print(await this.named(text)));
@@ -94,7 +97,20 @@ export class Output {
 
   async write(text: string): Promise<void> {
     if (this.#notes) await this.#notes;
-    if (!this.stdout.write(text)) await once(this.stdout, 'drain');
+
+    if (this.#rows === undefined) {
+      this.stdout.write(text);
+    } else {
+      if (this.#rows === '') setImmediate(() => this.#writeRows()); // runs once the list has to wait for more rows
+      this.#rows += text;
+    }
+    if (this.stdout.writableNeedDrain) await once(this.stdout, 'drain');
+  }
+
+  #writeRows(): void {
+    if (!this.#rows) return;
+    this.stdout.write(this.#rows);
+    this.#rows = '';
   }
 
   /** Writes data unchanged, so that it can be imported. Control characters are replaced only for a terminal, which would interpret them. */
@@ -125,6 +141,17 @@ export class Output {
    */
   async list<T>(all: Items<T>, listed: ListLayout<T>): Promise<void> {
     const items = await this.#select(all, listed);
+    this.#rows = '';
+    try {
+      await this.#print(items, listed);
+    } finally {
+      const rest = this.#rows;
+      this.#rows = undefined;
+      await this.write(rest);
+    }
+  }
+
+  async #print<T>(items: Items<T>, listed: ListLayout<T>): Promise<void> {
     switch (this.#view.format) {
       case 'json':
         return this.#jsonLines(items, listed);
