@@ -12,7 +12,9 @@ import type {
 import type { Hypervisor, Resumption } from '../api/schemas/hypervisors.ts';
 import type { JoinRequest, JoinSecretRequest, NewJoinSecret, OtherHosts } from '../api/schemas/joining.ts';
 import type { SightingChecks, SightingReport } from '../api/schemas/sightings.ts';
+import { NOTE_HEADER } from '../api/values/notes.ts';
 import { ApiError, Unreachable } from './errors.ts';
+import type { FetchResponse } from './fetch.ts';
 import type { Transport } from './transport.ts';
 
 /** A feed that is silent for this many milliseconds counts as broken. The service sends a line at least every 15 s. */
@@ -23,6 +25,14 @@ export interface AgentIdentity {
   readonly version: string;
   /** The identifiers of the hardware, each as `KIND:HASH`. The list is empty if the machine has none. */
   readonly machine: readonly string[];
+  readonly keeper?: NoteKeeper;
+}
+
+/** Keeps the service's notes, with which an agent proves that the service's data is lost or old. */
+export interface NoteKeeper {
+  readonly notes: readonly string[];
+  /** Takes the note of a response, in place of those that its request has sent. The call waits for it. */
+  replace(sent: readonly string[], note: string): Promise<void>;
 }
 
 interface Transient {
@@ -50,9 +60,11 @@ interface ReportOptions {
 export class HostsClient {
   readonly #transport: Transport;
   readonly #headers: Readonly<Record<string, string>>;
+  readonly #keeper: NoteKeeper | undefined;
 
   constructor(transport: Transport, identity?: AgentIdentity) {
     this.#transport = transport;
+    this.#keeper = identity?.keeper;
     // These are sent as headers, because early releases of the service refuse unknown fields in a body.
     this.#headers = {
       ...(identity && { 'X-Agent-Version': identity.version }),
@@ -139,11 +151,11 @@ export class HostsClient {
    */
   async report(host: string, report: HostReport, { listHolds = true }: ReportOptions = {}): Promise<RegisteredHost> {
     const send = (order?: Ordered): Promise<RegisteredHost> =>
-      this.#checked(
-        'bindings',
+      this.#noted('bindings', (onHeaders) =>
         this.#transport.json('PUT /api/v1/hosts/{host}', {
           params: { host },
           body: report,
+          onHeaders,
           headers: { ...this.#headersOf(order), ...(!listHolds && { 'X-List-Holds': 'false' }) },
         }),
       );
@@ -213,19 +225,21 @@ export class HostsClient {
     const response = this.#transport.json('GET /api/v1/hosts/{host}/vms/{vm_id}', {
       params: { host, vm_id: vmId },
       query: { history },
-      headers: this.#headers,
+      headers: this.#headersOf(),
     });
     return this.#checked('vm', response);
   }
 
   declareVm(host: string, vmId: string, request: HostVmRequest, options?: DeclareOptions): Promise<HostVm> {
-    const response = this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
-      params: { host, vm_id: vmId },
-      body: request,
-      headers: this.#headersOf(options),
-      timeout: options?.timeout,
-    });
-    return this.#checked('vm', response);
+    return this.#noted('vm', (onHeaders) =>
+      this.#transport.json('PUT /api/v1/hosts/{host}/vms/{vm_id}', {
+        params: { host, vm_id: vmId },
+        body: request,
+        headers: this.#headersOf(options),
+        timeout: options?.timeout,
+        onHeaders,
+      }),
+    );
   }
 
   updateVm(host: string, vmId: string, change: HostVmChange, order?: Ordered): Promise<HostVm> {
@@ -257,8 +271,28 @@ export class HostsClient {
     throw new Unreachable(this.#transport.server, 'the response is not from ippool');
   }
 
+  /** As {@link #checked}, and keeps the note of the response. */
+  async #noted<T extends object>(
+    field: keyof T,
+    send: (onHeaders: (headers: FetchResponse['headers']) => void) => Promise<T | undefined>,
+  ): Promise<T> {
+    const sent = this.#keeper?.notes ?? [];
+    let note: string | null | undefined;
+    const value = await this.#checked(
+      field,
+      send((headers) => (note = headers.get(NOTE_HEADER.toLowerCase()))),
+    );
+    if (note) await this.#keeper?.replace(sent, note);
+    return value;
+  }
+
   #headersOf({ epoch }: Ordered = {}): Record<string, string> {
-    return { ...this.#headers, ...(epoch !== undefined && { 'X-Epoch': String(epoch) }) };
+    const notes = this.#keeper?.notes.join(' ');
+    return {
+      ...this.#headers,
+      ...(notes && { [NOTE_HEADER]: notes }),
+      ...(epoch !== undefined && { 'X-Epoch': String(epoch) }),
+    };
   }
 }
 

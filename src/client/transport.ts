@@ -19,6 +19,8 @@ interface Call {
   readonly isRepeatable?: boolean;
   /** Overrides {@link ClientOptions.timeout}. */
   readonly timeout?: number | undefined;
+  /** Receives the headers of a successful response that is not a stream. */
+  readonly onHeaders?: (headers: FetchResponse['headers']) => void;
 }
 
 export interface ClientOptions {
@@ -282,6 +284,7 @@ export class Transport {
     const value = parsed(text);
     if (value === undefined && text !== '') throw new Unreachable(this.server, 'the response is not JSON');
     const { headers } = response;
+    call.onHeaders?.(headers);
     return { value, link: headers.get('link') ?? '', etag: headers.get('etag') ?? '' };
   }
 

@@ -374,6 +374,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     finder,
     vmChanges,
     hostWait,
+    hostNotes,
     agents,
     growth,
     lastHostOf,

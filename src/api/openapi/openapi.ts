@@ -3,6 +3,7 @@ import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../endpoints.ts';
 import type { Operation, Operations } from '../operations/operation.ts';
 import { type Json, SchemaNames } from './schema-names.ts';
 import { ErrorBody } from '../schema.ts';
+import { NOTE_HEADER } from '../values/notes.ts';
 
 // The OpenAPI 3.1 document, generated from the endpoint table that also validates requests.
 
@@ -97,6 +98,7 @@ function describe(
     lines,
     isStream = false,
     hasETag,
+    hasNote,
     errors,
   }: Operation,
 ): object {
@@ -107,7 +109,7 @@ function describe(
       texts,
       lines,
       isStream,
-      headers: hasETag ? ETAG : {},
+      headers: { ...(hasETag && ETAG), ...(hasNote && NOTE) },
     });
   }
   // Only the probes and the OpenAPI documents declare no errors, and they need no token.
@@ -155,6 +157,12 @@ function response(status: number, schema: object | null, own: Own = {}): object 
 const text = { type: 'string' } as const;
 const ETAG: Readonly<Record<string, object>> = {
   ETag: { description: 'the version of the object; send it in If-Match to make a change conditional', schema: text },
+};
+const NOTE: Readonly<Record<string, object>> = {
+  [NOTE_HEADER]: {
+    description: 'how far the data has come; keep it instead of the notes of the request',
+    schema: text,
+  },
 };
 const HEADERS: Readonly<Record<number, object>> = {
   401: { 'WWW-Authenticate': { description: 'Bearer', schema: text } },

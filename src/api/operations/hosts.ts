@@ -15,6 +15,7 @@ import {
 } from '../schemas/hosts.ts';
 import { Hypervisor, HypervisorList, Resumption } from '../schemas/hypervisors.ts';
 import { SightingChecks, SightingReport } from '../schemas/sightings.ts';
+import { NOTE_HEADER } from '../values/notes.ts';
 import { ACTOR, CHANGE, type Operations } from './operation.ts';
 import { FLAG, header, NAME, type ParameterType, path, query, VM_ID_PARAMETER } from './parameter.ts';
 
@@ -35,6 +36,10 @@ export const AGENT = [
     'marks of the hardware, each KIND:HASH, separated by spaces; another machine with this host name gets 409',
   ),
 ] as const;
+const NOTES = header(
+  NOTE_HEADER,
+  'the notes from this header of earlier responses, separated by spaces; if one proves a loss, new VMs wait',
+);
 const RETURN_EPOCH = header(
   'X-Epoch',
   'for a host that was declared dead: the epoch that the 409 of its previous report has named',
@@ -91,7 +96,8 @@ export const HOST_OPERATIONS = {
     put: {
       summary: 'For agents: register a host, report its state, and confirm removals',
       ...FOR_AGENTS,
-      parameters: [host, ...AGENT, RETURN_EPOCH, LIST_HOLDS, ACTOR],
+      parameters: [host, ...AGENT, NOTES, RETURN_EPOCH, LIST_HOLDS, ACTOR],
+      hasNote: true,
       body: HostReport,
       bodyLimit: 2 ** 20,
       responses: { 200: RegisteredHost },
@@ -173,7 +179,13 @@ export const HOST_OPERATIONS = {
     get: {
       summary: 'For agents: get what the host serves of a VM; nothing if the VM is not on it',
       ...FOR_AGENTS,
-      parameters: [host, vmId, query('history', 'also search the history, and set kept_all_addresses', FLAG), ...AGENT],
+      parameters: [
+        host,
+        vmId,
+        query('history', 'also search the history, and set kept_all_addresses', FLAG),
+        ...AGENT,
+        NOTES,
+      ],
       responses: { 200: HostVm },
       errors: [400, 404, 409, 503],
     },
@@ -181,7 +193,8 @@ export const HOST_OPERATIONS = {
       summary: 'For agents: give addresses to a VM that starts on the host or migrates to it; nothing is released',
       ...FOR_AGENTS,
       rateClass: 'allocate',
-      parameters: [host, vmId, ...AGENT, EPOCH, ACTOR],
+      parameters: [host, vmId, ...AGENT, NOTES, EPOCH, ACTOR],
+      hasNote: true,
       body: HostVmRequest,
       responses: { 200: HostVm },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
@@ -189,7 +202,7 @@ export const HOST_OPERATIONS = {
     patch: {
       summary: 'For agents: rename a VM, renew its leases, end its migration to the host, or restore its holds',
       ...FOR_AGENTS,
-      parameters: [host, vmId, ...AGENT, EPOCH, ACTOR],
+      parameters: [host, vmId, ...AGENT, NOTES, EPOCH, ACTOR],
       body: HostVmChange,
       responses: { 200: HostVm },
       errors: [400, 404, 409, 413, 415, ...CHANGE],
@@ -203,6 +216,7 @@ export const HOST_OPERATIONS = {
         vmId,
         query('mac', 'only the addresses of the NIC with this MAC', NAME),
         ...AGENT,
+        NOTES,
         EPOCH,
         header('X-Transient', 'true if the VM had no definition on this host; it then goes to a host that defines it'),
         ACTOR,

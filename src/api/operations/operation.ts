@@ -60,6 +60,8 @@ export interface Operation extends AccessRule {
   readonly acceptsAnyQuery?: boolean;
   /** Whether its successful responses have an ETag, for the header If-Match of a change. */
   readonly hasETag?: boolean;
+  /** Whether its successful responses may have a note for an agent. */
+  readonly hasNote?: boolean;
   /** The error statuses. The OpenAPI document adds 405 and 500, and also 401 and 403 unless this list is empty. */
   readonly errors: readonly number[];
 }

@@ -1,4 +1,5 @@
 // Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
+import { PoolError } from '../../base/errors.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
@@ -79,6 +80,20 @@ export class HostNotes {
       return this.#hasBegun ? [] : [{ type: 'run_began', number, run, ...origin }];
     });
     this.#hasBegun = true;
+  }
+
+  /** As {@link beginRun}, for a call that must succeed even if the store refuses. The next call then tries again. */
+  async tryToBeginRun(): Promise<void> {
+    try {
+      await this.beginRun();
+    } catch (error) {
+      if (!(error instanceof PoolError)) throw error;
+    }
+  }
+
+  /** Returns a note of the site that names no reporter, and so fits in a header. */
+  writeShort(): string | undefined {
+    return this.#hasBegun ? formatNote(this.#options.wait.site.roster, SITE_REALM, [], '') : undefined;
   }
 
   /** Returns the note that a host should keep from now on. @param programs those that have started guests with its folder */

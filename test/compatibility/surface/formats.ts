@@ -55,6 +55,10 @@ const FILES: Record<string, { versions: string; content: Record<string, string[]
     versions: 'features/hypervisors/agent/state-files.ts',
     content: { 'features/hypervisors/agent/state-folder.ts': ['LostAddress'] },
   },
+  'notes.json': {
+    versions: 'features/hypervisors/agent/state-files.ts',
+    content: { 'features/hypervisors/agent/state-folder.ts': ['SavedNotes'] },
+  },
 };
 
 /** The current names of interfaces whose fields are recorded under an earlier name. */

@@ -20,6 +20,7 @@ import { FilterMonitor } from './filter/monitor.ts';
 import type { Nft } from '../../../base/linux/nft.ts';
 import type { FilterTable } from './filter/nftables.ts';
 import { restartDnsmasqCommand } from './commands.ts';
+import { readAccessFile } from './connect.ts';
 import { FeedFollower } from './follower.ts';
 import { takeForcedNotes } from './forced/notes.ts';
 import { ForcedReporter } from './forced/reporter.ts';
@@ -27,6 +28,7 @@ import { GuestReporter } from './guests/guest-reporter.ts';
 import type { AttachedPort } from './guests/ports.ts';
 import { StartGate } from './hooks/start-gate.ts';
 import { KnownVms } from './known-vms.ts';
+import { AgentNotes } from './notes.ts';
 import { Ownership } from './ownership.ts';
 import type { Peers } from './peers.ts';
 import { ServiceReconciler } from './reconciler.ts';
@@ -39,6 +41,7 @@ import { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import { Starts } from './starts.ts';
 import { type AgentFolder, StateFolder } from './state-folder.ts';
 import { type AgentStatus, StatusCollector } from './status.ts';
+import { connectionOf } from './successor.ts';
 import { UnservedNics } from './unserved-nics.ts';
 import { Upkeep } from './upkeep.ts';
 import { Observer } from './wire/observer.ts';
@@ -99,6 +102,7 @@ export class Agent {
   readonly #monitor: FilterMonitor | undefined;
   readonly #replies: ReplyFilter | undefined;
   readonly #folder: AgentFolder;
+  readonly #notes: AgentNotes;
   readonly #follower: FeedFollower;
   readonly #status: StatusCollector;
   readonly #upkeep: Upkeep;
@@ -115,7 +119,8 @@ export class Agent {
     const replies = keepsDhcp ? new ReplyFilter({ ...options, nft, book, records: () => this.records }) : undefined;
     const records = new Records({ ...options, ...parts, host: settings.host, filter, replies });
 
-    const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [] });
+    const keeper = new AgentNotes(folder, connectionOf(settings, readAccessFile(settings, 'ca_file')));
+    const hosts = options.client.hosts.as({ version: packageVersion(), machine: options.machine ?? [], keeper });
     const shared = {
       ...options,
       ...parts,
@@ -158,6 +163,7 @@ export class Agent {
     this.reconciler = reconciler;
     this.guests = guests;
     this.#folder = folder;
+    this.#notes = keeper;
     this.#follower = follower;
     this.filter = filter;
     this.#replies = replies;
@@ -226,6 +232,7 @@ export class Agent {
     await Promise.all([this.#follower.stop(), this.#keepingUp]);
     await this.records.idle();
     await this.records.lost.idle();
+    await this.#notes.idle();
     await this.filter?.idle();
     await this.book.save();
     await Promise.all(this.book.segments.map(({ keeper }) => keeper.close()));

@@ -15,6 +15,7 @@ const LIST_MS = 5000;
 /** The server name that appears in the errors of a client with several nodes. */
 const CLUSTER = 'the cluster';
 
+type AccessFile = 'token_file' | 'ca_file' | 'cert_file' | 'key_file';
 type Surroundings = Pick<FailoverOptions, 'log' | 'now'>;
 /** The default for a client that makes only a few requests: it logs and saves nothing, and never fails back to a former node. */
 const SHORT_LIVED: Surroundings = { log: { info: () => undefined, warn: () => undefined }, now: () => 0 };
@@ -58,16 +59,19 @@ export function clientOfNode(settings: AgentSettings, server: string, token?: st
   return new Client({ ...options, server, timeout, fetch: server.startsWith('unix:') ? undefined : fetch });
 }
 
+/** Reads a file that the settings name, if they do. @throws PoolError `usage` */
+export function readAccessFile(settings: AgentSettings, name: AccessFile): string | undefined {
+  const path = settings[name];
+  try {
+    return path === undefined ? undefined : readSettingsText(path, name);
+  } catch (cause) {
+    const text = `${(cause as Error).message}. Correct ${name}, or the file or its permissions`;
+    throw new PoolError('usage', text, { field: name }, cause);
+  }
+}
+
 function optionsOf(settings: AgentSettings, token: string | undefined) {
-  const read = (name: 'token_file' | 'ca_file' | 'cert_file' | 'key_file') => {
-    const path = settings[name];
-    try {
-      return path === undefined ? undefined : readSettingsText(path, name);
-    } catch (cause) {
-      const text = `${(cause as Error).message}. Correct ${name}, or the file or its permissions`;
-      throw new PoolError('usage', text, { field: name }, cause);
-    }
-  };
+  const read = (name: AccessFile) => readAccessFile(settings, name);
   const ca = read('ca_file');
   const fetch = nodeFetch(undefined, {
     ca,

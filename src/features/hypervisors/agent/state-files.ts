@@ -52,6 +52,8 @@ const Networks = Type.Object({
 
 const Owner = Type.Object({ machine: Type.Array(Type.String()), isRefused: Type.Boolean() });
 
+const Notes = Type.Object({ connection: Type.String(), notes: Type.Array(Type.String()) });
+
 const Lost = Type.Array(
   Type.Object({ ...PLACE, id: Type.String(), mac: Type.String(), isInUse: Type.Boolean(), at: Type.Number() }),
 );
@@ -60,6 +62,7 @@ export const READERS = {
   vm: (content, version) => (version === 1 ? fromVersion1(checked(Record1, content)) : checked(Record2, content)),
   networks: (content) => checked(Networks, content),
   owner: (content) => checked(Owner, content),
+  notes: (content) => checked(Notes, content),
   lost: (content) => checked(Lost, content),
 } as const satisfies Record<string, Reader>;
 

@@ -21,6 +21,8 @@ export const STATE_FILES = {
   nodes: 'nodes.json',
   /** The highest rank of a recovered service that the agent has seen; see successor.ts. */
   successor: 'successor.json',
+  /** How far the service's data had come; see notes.ts. */
+  notes: 'notes.json',
   /** The addresses that VMs have lost to others; see lost-addresses.ts. */
   lost: 'lost.json',
   /** A folder with ID.json for each VM, or ID.old; see {@link StateFolder.setOutdated}. */
@@ -57,6 +59,13 @@ export interface CacheOwner {
   readonly isRefused: boolean;
   /** Whether an operator has accepted this machine with `ippool force --new-hardware`, and the service has not accepted it yet. */
   readonly isVouched?: true;
+}
+
+/** The notes of one service. */
+export interface SavedNotes {
+  /** See `connectionOf` in successor.ts. */
+  readonly connection: string;
+  readonly notes: readonly string[];
 }
 
 /** An address that the pool has taken from a VM without a hold. */
@@ -156,6 +165,15 @@ export class StateFolder {
   /** Only one call may run at a time. @throws Error with the remedy */
   writeNetworks(networks: SavedNetworks): Promise<void> {
     return this.#write(STATE_FILES.networks, networks);
+  }
+
+  readNotes(): SavedNotes | undefined {
+    return this.#read(STATE_FILES.notes, 'notes') as SavedNotes | undefined;
+  }
+
+  /** Only one call may run at a time. @throws Error with the remedy */
+  writeNotes(notes: SavedNotes): Promise<void> {
+    return this.#write(STATE_FILES.notes, notes);
   }
 
   readLost(): readonly LostAddress[] | undefined {

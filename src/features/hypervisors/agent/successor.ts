@@ -15,11 +15,16 @@ import { type AgentSettings, serversOf } from './settings.ts';
 const UNAVAILABLE = 503;
 const FIRST_SERVER_ERROR = 500;
 
+/** Identifies the service that an operator has chosen, by a hash of the configured URLs and of the CA's certificate. */
+export function connectionOf(settings: AgentSettings, ca: string | undefined): string {
+  return hash('sha256', JSON.stringify([serversOf(settings), ca]));
+}
+
 /** Wraps `fetch`, and treats a service as unreachable once the agent has seen another service with a higher rank. */
 export class SuccessorGuard {
   readonly #inner: Fetch;
   readonly #path: string;
-  /** A hash of the configured URLs and CA. The saved rank is ignored once an operator has changed either of them. */
+  /** The saved rank is ignored once an operator has changed the connection. */
   readonly #connection: string;
   #rank: number;
   #savedRank: number;
@@ -29,7 +34,7 @@ export class SuccessorGuard {
   constructor(settings: AgentSettings, ca: string | undefined, fetch: Fetch) {
     this.#inner = fetch;
     this.#path = successorPath(settings);
-    this.#connection = hash('sha256', JSON.stringify([serversOf(settings), ca]));
+    this.#connection = connectionOf(settings, ca);
     this.#rank = this.#savedRank = this.#read();
   }
 

@@ -24,6 +24,7 @@ import { readLinkHistory, refuseUnchecked } from './link-history.ts';
 import { declarationFor } from './local-declaration.ts';
 import { LocalVms, renewalTimeOf, type VmOnHost } from './local-vm.ts';
 import { decideLostHolds, type RequestedAddress } from './lost-holds.ts';
+import { judgeAgentNotes } from './notes.ts';
 import { HostTakeovers } from './takeovers.ts';
 import type { HostOptions } from './options.ts';
 
@@ -97,9 +98,11 @@ export class HostVms {
         return decided;
       };
     };
-    return this.#respond(scope, agent, request.vmId, () =>
-      options.vmChanges.add(scope, prepare, { isRecovery: request.reason === 'recover' }),
-    ).catch(async (error: unknown) => {
+    const add = async () => {
+      await options.hostNotes.tryToBeginRun();
+      await options.vmChanges.add(scope, prepare, { isRecovery: request.reason === 'recover' });
+    };
+    return this.#respond(scope, agent, request.vmId, add).catch(async (error: unknown) => {
       await this.#reports.noteRefusal(scope, agent, request, error);
       throw error;
     });
@@ -163,6 +166,7 @@ export class HostVms {
   /** Runs a request, and returns the VM as it is afterwards. */
   #respond(scope: Scope, agent: CallingAgent, vmId: string, request: () => Promise<unknown>): Promise<VmOnHost> {
     return recordingConflicts(this.#options, scope, agent, async () => {
+      await judgeAgentNotes(this.#options, scope, agent);
       await request();
       // Do not check the machine again, because the request has done that. If the host has been replaced since, a refusal would hide a
       // change that is already stored.

@@ -5,6 +5,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 import { factMaskOf, type RecordPredicate } from '../../../core/pool/table/record-cursor.ts';
 import type { HostEvent } from '../host-state/events.ts';
 import type { Host } from '../host-state/table.ts';
+import { NO_ORIGIN } from '../../../core/roster/loss.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { type Dispute, hostDisputesIn, withoutDisputed } from '../holds/disputed-addresses.ts';
 import { heldFor, holdOf } from '../holds/held-addresses.ts';
@@ -17,7 +18,9 @@ import type { GuardedRanges } from './filter/guarded-ranges.ts';
 import { isOff } from '../vms/placement.ts';
 import { HoldTransfers } from './hold-transfers.ts';
 import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
+import { decideAgentForHook } from './lost-agents.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
+import { agentNoteFor, judgeAgentNotes } from './notes.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
@@ -55,7 +58,7 @@ export class Hosts {
    * @throws PoolError `host_conflict`, `stale_request`
    */
   report(scope: Scope, agent: CallingAgent, report: AgentReport) {
-    const { hosts, changes, transactions, visibility } = this.#options;
+    const { hosts, hostNotes, changes, transactions, visibility } = this.#options;
 
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
@@ -75,6 +78,10 @@ export class Hosts {
       });
 
       this.#seen.set(agent.host, transactions.now());
+      await judgeAgentNotes(this.#options, scope, agent);
+      await hostNotes.tryToBeginRun();
+      await this.#awaitInsteadOfHook(scope, agent.host);
+
       await this.#followAddresses(scope, { name: agent.host, addresses: report.addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
       await this.#confirm(scope, agent, report.confirmed);
@@ -93,6 +100,11 @@ export class Hosts {
         disputed: host.report.disputed,
       };
     });
+  }
+
+  /** Returns the note that an agent should keep. Call it only after a report or a start has succeeded. */
+  noteFor(scope: Scope): string | undefined {
+    return agentNoteFor(this.#options, scope);
   }
 
   /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */
@@ -201,6 +213,12 @@ export class Hosts {
       decideHostAddresses(network, host, origin),
     );
     await this.#openAddedRanges(scope, host.name, ids);
+  }
+
+  async #awaitInsteadOfHook(scope: Scope, name: string): Promise<void> {
+    const { hosts, hostWait, changes } = this.#options;
+    const decide = (origin: Origin) => decideAgentForHook({ roster: hostWait.site.roster, hosts }, name, origin);
+    if (decide(NO_ORIGIN).length > 0) await changes.run(scope, decide);
   }
 
   /**

@@ -24,6 +24,8 @@ export interface CallingAgent {
   readonly version?: string | undefined;
   /** The fingerprints that identify the agent's machine; see {@link isSameMachine}. */
   readonly machine?: readonly string[] | undefined;
+  /** See notes.ts. */
+  readonly notes?: readonly string[] | undefined;
 }
 
 /**

@@ -1,5 +1,7 @@
 import type { InstallationOrigin } from '../../../core/installation/events.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
+import { reporterEvent } from '../../../core/roster/loss.ts';
+import type { Roster } from '../../../core/roster/roster.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { HostReported } from '../host-state/events.ts';
 import type { HostTable } from '../host-state/table.ts';
@@ -25,4 +27,25 @@ export function decideLostAgents(
     const served = [...new Set([...report.networks, ...added])];
     return { ...report, type: 'host_reported', networks: served, seen_at, restored_at: origin.at, ...origin } as const;
   });
+}
+
+/**
+ * Returns the events that await a host's agent instead of its hook. A loss takes a host for one with the hook if only allocations name it,
+ * as after an import. Its agent would otherwise never end that wait.
+ */
+export function decideAgentForHook(
+  { roster, hosts }: { readonly roster: Roster; readonly hosts: HostTable },
+  name: string,
+  origin: InstallationOrigin,
+): DomainEvent[] {
+  const host = hosts.all.get(name);
+  const hooks = roster
+    .ofHost(name)
+    .filter(({ program, status, is_inferred }) => program === 'hook' && status === 'awaited' && is_inferred)
+    .filter(({ networks }) => networks?.every((id) => hosts.serves(name, id)));
+  if (!host || hooks.length === 0) return [];
+
+  const { disputed: _, inventory: __, ...report } = host.report;
+  const awaited: HostReported = { ...report, restored_at: origin.at, ...origin };
+  return [awaited, ...hooks.map((hook) => reporterEvent(hook, 'heard', origin))];
 }

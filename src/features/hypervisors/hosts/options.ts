@@ -1,4 +1,5 @@
 import type { Core } from '../../../core/engine/core.ts';
+import type { HostNotes } from '../../../core/host-lists/host-notes.ts';
 import type { HostWait } from '../../../core/host-lists/host-wait.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { VmFinder } from '../vms/vm.ts';
@@ -12,6 +13,7 @@ import type { Network } from '../../../core/pool/network/network.ts';
 export interface HostOptions extends Core {
   readonly hosts: HostTable;
   readonly hostWait: HostWait;
+  readonly hostNotes: HostNotes;
   readonly renumberings: RenumberingTable;
   readonly finder: VmFinder;
   readonly vmChanges: VmChanges;

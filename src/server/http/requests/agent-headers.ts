@@ -1,5 +1,6 @@
 import { MAX_EPOCH } from '../../../api/values/limits.ts';
 import { MACHINE_MARK } from '../../../api/values/machine.ts';
+import { NOTE_HEADER } from '../../../api/values/notes.ts';
 import { invalid } from '../../../base/errors.ts';
 import type { CallingAgent } from '../../../features/hypervisors/hosts/identity.ts';
 
@@ -9,7 +10,7 @@ interface Request {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
-/** Reads the version and machine of a host's agent from the request headers. @throws PoolError `invalid_request` */
+/** Reads the version, machine, and notes of a host's agent from the request headers. @throws PoolError `invalid_request` */
 export function agentOf(request: Request, host: string): CallingAgent {
   const version = headerOf(request, 'x-agent-version');
   if (version !== undefined && !/^[!-~]{1,64}$/.test(version)) {
@@ -20,7 +21,7 @@ export function agentOf(request: Request, host: string): CallingAgent {
     const rule = `it must be 1 to ${MAX_MARKS} marks separated by spaces, each a kind and 8 to 64 hexadecimal digits, such as dmi:0123abcd`;
     throw invalid('X-Machine', rule);
   }
-  return { host, version, machine };
+  return { host, version, machine, notes: headerOf(request, NOTE_HEADER.toLowerCase())?.split(' ') };
 }
 
 /** The epoch that a request sends. @throws PoolError `invalid_request` */

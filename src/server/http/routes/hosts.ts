@@ -1,7 +1,9 @@
+import type { Context } from 'koa';
 import { addressField, macField, timeField } from '../../../api/validation/fields.ts';
 import type { HOST_OPERATIONS } from '../../../api/operations/hosts.ts';
 import type { RegisteredHost } from '../../../api/schemas/hosts.ts';
 import type { Resumption } from '../../../api/schemas/hypervisors.ts';
+import { NOTE_HEADER } from '../../../api/values/notes.ts';
 import type { ProblemDetails } from '../../../api/values/problem-details.ts';
 import type { ConfiguredGuest } from '../../../api/schemas/inventory.ts';
 import { invalid } from '../../../base/errors.ts';
@@ -41,6 +43,10 @@ export function hostHandlers(
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
   const feeds = new FeedStreams(hostFeeds, health);
+  const addNote = (ctx: Context) => {
+    const note = hosts.noteFor(scopeOf(ctx));
+    if (note !== undefined) ctx.set(NOTE_HEADER, note);
+  };
 
   return {
     'GET /api/v1/hypervisors': async (ctx) => {
@@ -142,6 +148,7 @@ export function hostHandlers(
       const dnsGroups = dnsGroupsOf(bindings);
       const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
       const optional = { ...(peers && { peers }), ...(disputed && { disputed: [...disputed] }) };
+      addNote(ctx);
       respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...optional } satisfies RegisteredHost);
     },
 
@@ -203,7 +210,9 @@ export function hostHandlers(
         nics,
         epoch: requestEpochOf(ctx),
       };
-      respondJson(ctx, 200, view.vm(await hostVms.declare(scopeOf(ctx), agentOf(ctx, params.host), request)));
+      const vm = await hostVms.declare(scopeOf(ctx), agentOf(ctx, params.host), request);
+      addNote(ctx);
+      respondJson(ctx, 200, view.vm(vm));
     },
 
     'PATCH /api/v1/hosts/{host}/vms/{vm_id}': async (ctx, { params, body: { hostname, migration, renew, hold } }) => {

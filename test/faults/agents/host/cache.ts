@@ -3,6 +3,7 @@ import type {
   AgentFolder,
   CacheOwner,
   SavedNetworks,
+  SavedNotes,
 } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { asOutdated } from '../../../../src/features/hypervisors/agent/transitions.ts';
 import { PoolError } from '../../../../src/base/errors.ts';
@@ -70,6 +71,8 @@ export class Cache {
       writeVm: (id, record) => write(`vms/${id}`, record),
       writeNetworks: (networks) => write('networks', networks),
       writeOwner: (owner) => write('machine', owner),
+      readNotes: () => this.#read<SavedNotes>('notes'),
+      writeNotes: (notes) => write('notes', notes),
       readLost: () => undefined,
       writeLost: async () => undefined,
       readForced: () => [...this.forced].map(([id, at]) => ({ id, at })),
