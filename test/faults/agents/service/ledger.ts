@@ -25,6 +25,8 @@ export interface Hold {
 
 /** The stored log, and the state that a strict replay of it leads to. The checks can read it while the service is down. */
 export class Ledger {
+  /** Whether this is an old copy, and no agent has proved that yet. */
+  hasUnnoticedLoss = false;
   readonly log: DomainEvent[] = [];
   readonly #stage: Stage;
   readonly #pool = new AddressSpace();
@@ -64,10 +66,12 @@ export class Ledger {
     return this.#holds;
   }
 
-  /** The hosts that have not registered their VMs since a restore. */
+  /** The hosts that have not registered their VMs since a restore or another loss. */
   get awaited(): string[] {
     const { hosts } = this.#states;
-    return [...hosts.all.keys()].filter((name) => hosts.isAwaited(name));
+    return [...hosts.all.keys()].filter((name) =>
+      this.hasUnnoticedLoss ? !hosts.isDead(name) : hosts.isAwaited(name),
+    );
   }
 
   /** The addresses that living hosts could not register after a restore. The pool gives them to no other VM. */

@@ -51,6 +51,8 @@ export class Service {
   #history: DomainEvent[] = [];
   #requests = 0;
   #compared = 0;
+  /** How often the data has gone back. */
+  #losses = 0;
 
   constructor(stage: Stage, routes: Routes) {
     this.#stage = stage;
@@ -106,6 +108,7 @@ export class Service {
       random,
       position: () => feed.position,
     });
+    stage.spawn(cases.hostNotes.open());
     this.#slowDown(cases.hostFeeds, process);
     const health = new Health(store, now);
     health.phase = 'ready';
@@ -141,12 +144,24 @@ export class Service {
   }
 
   /** Call it while the service is down. */
-  restore({ state, history }: Backup): void {
+  restore(backup: Backup): void {
+    this.#goBack(backup);
+    this.ledger.disarm(this.#wallClock());
+    this.onCommit();
+  }
+
+  /** As {@link restore}, but only the agents can tell the service. */
+  useOldCopy(copy: Backup): void {
+    this.#goBack(copy);
+    this.ledger.hasUnnoticedLoss = true;
+    this.onCommit();
+  }
+
+  #goBack({ state, history }: Backup): void {
     this.#history = [...history];
     this.ledger = new Ledger(this.#stage, state);
-    this.ledger.disarm(this.#wallClock());
     this.#compared = 0;
-    this.onCommit();
+    this.#losses++;
   }
 
   /** Call it from a timer, so that no commit is half applied. */
@@ -170,6 +185,12 @@ export class Service {
   }
 
   #store(events: readonly DomainEvent[]): void {
+    if (events.some(({ type }) => type === 'loss_noticed')) {
+      // After several losses, the data may lack earlier ones, and each agent may know of another.
+      const isNeeded = this.ledger.hasUnnoticedLoss || this.#losses > 1;
+      if (!isNeeded) this.#stage.fail('needless wait', 'A note has begun a wait, but no loss was unknown');
+      this.ledger.hasUnnoticedLoss = false;
+    }
     this.ledger.add(events);
     this.#history.push(...events);
     for (const event of events) this.#stage.note('detail', `  stored ${describe(event)}`);

@@ -204,13 +204,13 @@ function declareDead(machine: Machine, site: Site): Action | undefined {
   });
 }
 
-export function restore(site: Site): Action {
+export function restore(site: Site, goBack = () => site.service.restore(site.backup!)): Action {
   const begin = async () => {
     await site.service.crash();
     if (site.service.run) return; // another step has started it again
     site.exceptions.restores();
     site.noteHomes();
-    site.service.restore(site.backup!);
+    goBack();
     await site.service.start();
   };
   return { text: '', run: begin };

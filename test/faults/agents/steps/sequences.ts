@@ -11,6 +11,9 @@ import { allocate, call, replaceAddress } from './operator.ts';
 import { type Action, perform, type Step, step } from './step.ts';
 import { isIdle, isStartable, launch, virsh } from './users.ts';
 
+/** An agent reports this often; milliseconds. */
+const REPORT_MS = 30_000;
+
 /** A part of a sequence. Its action is undefined if it is not possible any more. */
 type Part = readonly [name: string, draw: () => Action | false | undefined];
 
@@ -115,6 +118,38 @@ function dispute(spot: Spot, site: Site): Action {
   };
 }
 
+/** The service starts on a copy of its folder that lacks a guest, and another new VM starts at once. */
+function useOldCopy(spot: Spot, site: Site): Action | undefined {
+  const { stage, service, contact, machines } = site;
+  // An agent that is cut off, or that cannot save its note, may know of nothing that the copy lacks.
+  const areInTouch = () =>
+    machines.every(
+      (each) => each.isGone || (!each.cache.isFull && contact.hasCaughtUp(each, stage.time.now - 2 * CATCH_UP_MS)),
+    );
+  if (!service.run || service.ledger.awaited.length > 0) return undefined;
+
+  const run = async () => {
+    const copy = service.backUp();
+    const { length } = service.ledger.log;
+    const isOld = () => service.ledger.log.slice(length).some(({ type }) => type === 'ip_allocated');
+    const startAnother = () => {
+      const other = stage.any(newVms(site).filter(({ domain }) => domain.vm !== spot.domain.vm));
+      return other && start(site, other);
+    };
+    const goBack = () => isOld() && areInTouch() && service.run && restore(site, () => service.useOldCopy(copy));
+    const outcome = await inOrder(site, [
+      ['start', () => start(site, spot)],
+      ['wait', () => ({ text: 'for the reports', run: () => stage.wait(REPORT_MS + CATCH_UP_MS) })],
+      ['go back to the copy', goBack],
+    ]);
+    if (outcome !== 'done') return outcome;
+
+    await inOrder(site, [['start', startAnother]]);
+    return waitFor(site, 'for a note', () => !service.ledger.hasUnnoticedLoss).run();
+  };
+  return { text: describe(spot), run: () => stage.alone(run) };
+}
+
 /** A restore brings back the former token of a host. Its known VMs must still start. */
 function loseToken(spot: Spot, site: Site): Action | undefined {
   if (spot.machine.token === undefined) return undefined;
@@ -211,6 +246,7 @@ export const SEQUENCES: readonly Step[] = [
   step('fail a start unwatched', 1, running, failUnwatched),
   step('start many', 1.5, stopped, startMany),
   step('dispute an address', 2, newVms, dispute),
+  step('start on an old copy', 3, newVms, useOldCopy),
   step('restore an older token', 0.7, running, loseToken),
   step('restore older hardware', 0.5, running, loseReplacement),
 ];
