@@ -91,9 +91,9 @@ export class HostNotes {
     }
   }
 
-  /** Returns a note of the site that names no reporter, and so fits in a header. */
-  writeShort(): string | undefined {
-    return this.#hasBegun ? formatNote(this.#options.wait.site.roster, SITE_REALM, [], '') : undefined;
+  /** Returns a note that names no reporter, and so fits in a header. */
+  writeShort(scope: Scope): string | undefined {
+    return this.#hasBegun ? formatNote(this.#options.wait.site.roster, realmOf(scope), [], '') : undefined;
   }
 
   /** Returns the note that a host should keep from now on. @param programs those that have started guests with its folder */
@@ -159,7 +159,7 @@ export class HostNotes {
     const hasReported = (reporter: ReporterKey) => this.#reported.has(reporterKeyOf(reporter));
     const generation = realm === SITE_REALM ? note.siteGeneration : note.realmGeneration;
     const own = decideLoss(site, { realm, generation, noted, hasReported }, origin);
-    const others = realm === SITE_REALM ? reducers.afterRestore(origin.at) : [];
+    const others = realm === SITE_REALM ? reducers.afterRestore(origin.at) : wait.decideAgentLoss(realm, origin.at);
     return [...others.filter((event) => !isRosterEvent(event)), ...own];
   }
 

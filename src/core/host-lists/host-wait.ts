@@ -32,6 +32,8 @@ import type { DomainEvent } from '../store/reducers.ts';
 export interface AwaitedAgents {
   /** @param network the ID of a network; undefined for all */
   reasonsIn(network: string | undefined): WaitReasons;
+  /** Returns the events that begin the wait for the agents that hold up no other networks than these. */
+  decideLoss(includes: (network: string) => boolean, at: number): DomainEvent[];
   /** Returns the events that end the wait for the agents of these hosts. */
   decideResume(hosts: readonly string[], origin: RosterOrigin): DomainEvent[];
 }
@@ -135,6 +137,18 @@ export class HostWait {
     throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
       hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_DETAILS),
     });
+  }
+
+  /** Returns the events that await a tenant's agents. An agent that also serves other networks can prove the loss by itself. */
+  decideAgentLoss(realm: string, at: number): DomainEvent[] {
+    const { pool, tenants } = this.site;
+    const tenant = tenantOfRealm(realm);
+    if (tenant === undefined) return [];
+
+    return this.#agents.decideLoss((id) => {
+      const network = pool.find(id);
+      return network !== undefined && tenants.has(tenant, network);
+    }, at);
   }
 
   /** Returns the hosts that have called or are awaited, as far as the caller may know them. */

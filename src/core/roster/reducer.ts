@@ -70,11 +70,11 @@ export class RosterReducer {
   #count({ network: id, vrf = DEFAULT_VRF, actor }: CountedEvent): void {
     const { roster, tenants } = this.#site;
     roster.advance(SITE_REALM);
-    if (roster.realms.size === 0) return;
 
-    for (const realm of [tenantRealm(tenants.nameOf({ id, vrf })), tokenRealm(actor)]) {
-      if (roster.realms.has(realm)) roster.advance(realm);
-    }
+    // A tenant may have agents, which the roster does not list.
+    const tenant = tenants.nameOf({ id, vrf });
+    if (tenant !== undefined) roster.advance(tenantRealm(tenant));
+    if (roster.realms.size > 0 && roster.realms.has(tokenRealm(actor))) roster.advance(tokenRealm(actor));
   }
 
   snapshot(): Iterable<RosterEvent> {

@@ -3,8 +3,8 @@ import type { NoteKeeper } from '../../../client/hosts.ts';
 import type { AgentFolder } from './state-folder.ts';
 
 /** Together with the limit of a note's length, this keeps the header below 2 KiB. A note usually has about 30 characters. */
-const MAX_NOTES = 16;
-const NOTE = /^[!-~]{1,120}$/;
+const MAX_NOTES = 8;
+const NOTE = /^[!-~]{1,250}$/;
 
 /**
  * Keeps the service's notes of how far its data had come, with which the agent proves that the data is lost or old.

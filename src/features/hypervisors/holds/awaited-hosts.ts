@@ -4,12 +4,18 @@ import { PoolError } from '../../../base/errors.ts';
 import { describeAwaited, LOSS, waitProblemOf, type WaitReasons, waitRemedyOf } from '../../../base/wait-words.ts';
 import type { AwaitedAgents } from '../../../core/host-lists/host-wait.ts';
 import type { HostResumed } from '../host-state/events.ts';
+import { decideAwaited } from '../host-state/reducer.ts';
 import type { HostTable } from '../host-state/table.ts';
 
 export function awaitedAgentsOf(hosts: HostTable): AwaitedAgents {
   return {
     reasonsIn: (network) =>
       reasonsOf(hosts, network === undefined ? hosts.namesAwaited : hosts.namesAwaitedIn(network)),
+    decideLoss: (includes, at) =>
+      decideAwaited(hosts.all.values(), at).filter(
+        ({ networks, former_networks = [] }) =>
+          networks.length > 0 && [...networks, ...former_networks].every(includes),
+      ),
     decideResume: (names, origin) =>
       names
         .filter((name) => hosts.isAwaited(name))

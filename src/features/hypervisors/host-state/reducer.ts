@@ -1,10 +1,10 @@
 import { NOTHING_CLAIMED, type Requirements } from '../../../core/claim.ts';
-import type { HostEvent } from './events.ts';
+import type { HostEvent, HostReported } from './events.ts';
 import { FENCED_GROUP_TYPES, type FencedGroupEvent, isFencedGroupEvent } from './fenced-groups.ts';
 import { EXEMPTION_TYPES, type ExemptionEvent, type FilterTriggered, isExemptionEvent } from './filter.ts';
 import type { StartForced } from './forced-start.ts';
 import type { GuestsReported } from './guests.ts';
-import { HostTable } from './table.ts';
+import { type Host, HostTable } from './table.ts';
 
 type FamilyEvent = HostEvent | FencedGroupEvent | GuestsReported | StartForced | FilterTriggered | ExemptionEvent;
 
@@ -13,6 +13,14 @@ const TYPES: readonly HostEvent['type'][] = ['host_reported', 'host_declared_dea
 /** Whether an event changes a host itself, rather than what is known about its guests. */
 export function isHostEvent(event: { readonly type: string }): event is HostEvent {
   return (TYPES as readonly string[]).includes(event.type);
+}
+
+/** Returns the events that make living hosts register their VMs again, while their networks wait. */
+export function decideAwaited(hosts: Iterable<Host>, restored_at: number): HostReported[] {
+  // The table keeps the inventories, which would make the commit too large for a cluster.
+  return [...hosts].flatMap(({ report: { disputed: _, inventory: __, ...report }, death }) =>
+    death ? [] : [{ ...report, restored_at }],
+  );
 }
 
 /** The event family of hosts; see core/store/reducers.ts. */
@@ -88,11 +96,7 @@ export class HostReducer {
       afterReplay: (event: FamilyEvent) => event,
       afterMove: (event: FamilyEvent) => event,
       notAfter: (event: FamilyEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
-      // The table keeps the inventories, which would make the commit too large for a cluster.
-      afterRestore: (restored_at: number) =>
-        [...hosts.all.values()].flatMap(({ report: { disputed: _, inventory: __, ...report }, death }) =>
-          death ? [] : [{ ...report, restored_at }],
-        ),
+      afterRestore: (at: number) => decideAwaited(hosts.all.values(), at),
     };
   }
 }

@@ -20,7 +20,7 @@ import { HoldTransfers } from './hold-transfers.ts';
 import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideAgentForHook } from './lost-agents.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
-import { agentNoteFor, judgeAgentNotes } from './notes.ts';
+import { judgeAgentNotes } from './notes.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
@@ -104,7 +104,7 @@ export class Hosts {
 
   /** Returns the note that an agent should keep. Call it only after a report or a start has succeeded. */
   noteFor(scope: Scope): string | undefined {
-    return agentNoteFor(this.#options, scope);
+    return this.#options.hostNotes.writeShort(scope);
   }
 
   /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */

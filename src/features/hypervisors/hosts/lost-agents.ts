@@ -4,6 +4,7 @@ import { reporterEvent } from '../../../core/roster/loss.ts';
 import type { Roster } from '../../../core/roster/roster.ts';
 import type { DomainEvent } from '../../../core/store/reducers.ts';
 import type { HostReported } from '../host-state/events.ts';
+import { decideAwaited } from '../host-state/reducer.ts';
 import type { HostTable } from '../host-state/table.ts';
 
 /**
@@ -45,7 +46,5 @@ export function decideAgentForHook(
     .filter(({ networks }) => networks?.every((id) => hosts.serves(name, id)));
   if (!host || hooks.length === 0) return [];
 
-  const { disputed: _, inventory: __, ...report } = host.report;
-  const awaited: HostReported = { ...report, restored_at: origin.at, ...origin };
-  return [awaited, ...hooks.map((hook) => reporterEvent(hook, 'heard', origin))];
+  return [...decideAwaited([host], origin.at), ...hooks.map((hook) => reporterEvent(hook, 'heard', origin))];
 }

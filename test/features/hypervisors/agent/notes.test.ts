@@ -99,6 +99,31 @@ describe('a service that starts on an old copy of its data', () => {
     await hv3.start();
     await assert.rejects(hv3.boot(3), { code: 'agents_pending' });
   });
+
+  it("a tenant's agent proves the loss, and holds up only that tenant's networks", async (t) => {
+    const { site, url, startOn } = await open(t);
+    const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
+    const admin = clientWith((await clientWith().tokens.create({ name: 'root', role: 'admin' })).secret);
+    await admin.tokens.setTenant({ name: 'acme', vrfs: ['acme'] });
+    await admin.networks.add({ name: 'own', cidr: '10.8.0.0/28', vrf: 'acme', unique_mac: true });
+    const hostOf = async (name: string) => {
+      const { secret } = await admin.tokens.create({ name, role: 'allocator', own: true, tenant: 'acme' });
+      const hv = new Hypervisor(t, name, url, { token: secret, networks: ['own'], dnsmasqOf: withoutProcess });
+      hv.settings.bindings[0].vrf = 'acme';
+      return hv.start();
+    };
+    const hv3 = await hostOf('hv3');
+    const hv4 = await hostOf('hv4');
+    const copy = [...site.events];
+    await hv4.boot(4);
+    await hv3.agent.reporter.report();
+    await Promise.all([hv3.stop(), hv4.stop()]);
+
+    await startOn(copy);
+    await hv3.start();
+    await assert.rejects(hv3.boot(3), { code: 'agents_pending' });
+    await admin.allocations.create({ network: 'lan', vm_id: 'other' });
+  });
 });
 
 it('after a lost volume and an import, an agent ends the wait for a host that only the allocations name', async (t) => {
