@@ -52,6 +52,8 @@ export async function runServer(
   // The objects of a request survive while it waits for a sync, so V8 may decide to create all such objects in the old generation.
   // They then keep the young objects of finished requests alive, which makes a request through Koa a fifth more expensive.
   setFlagsFromString('--no-allocation-site-pretenuring');
+  // By default, V8 forgets the shapes of a request's objects after two full collections, and discards the optimized code that uses them.
+  setFlagsFromString('--retain-maps-for-n-gc=1000');
   setTimeout(collectGarbage, FIRST_COLLECTION_MS).unref();
   return serveUntilSignal(context, async (fatal) => {
     const running = await start(config, fatal);
