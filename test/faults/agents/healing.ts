@@ -8,7 +8,7 @@ import { UNBOUND, type Vm } from './profile.ts';
 import { attendToAlarms, attendToHosts, follow, isStranded } from './remedies.ts';
 import type { Weather } from './service/link.ts';
 import type { Site, Spot } from './site.ts';
-import { alarmsIn, type Flaw, flawOfStatus, sharedNamesIn } from './status.ts';
+import { alarmsIn, falseAlarmsIn, type Flaw, flawOfStatus } from './status.ts';
 import { HARMLESS } from './steps/harmless.ts';
 import { type Action, perform } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
@@ -102,8 +102,7 @@ async function changeHarmlessly(site: Site): Promise<void> {
     if (!action) continue;
     await perform(site, 'step', `harmless, ${name}`, action);
     await stage.wait(2000);
-    // A migration gives a VM its name back, which a namesake may have taken meanwhile.
-    const [alarm] = sharedNamesIn(site).length > 0 ? [] : await alarmsIn(site);
+    const [alarm] = await falseAlarmsIn(site);
     if (alarm) {
       stage.fail(
         'false alarm',

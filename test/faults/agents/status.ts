@@ -32,6 +32,16 @@ export async function alarmsIn(site: Site): Promise<Attention[]> {
   return (await rowsOf(site)).filter(isAlarm);
 }
 
+/** The alarms that a harmless step must not raise. A second guest starts unchecked if no host serves its NICs, and then does run twice. */
+export async function falseAlarmsIn(site: Site): Promise<Attention[]> {
+  // A migration gives a VM its name back, which a namesake may have taken meanwhile.
+  if (sharedNamesIn(site).length > 0) return [];
+
+  const twins = site.profile.vms.filter((vm) => site.guests.filter(({ domain }) => domain.vm === vm).length > 1);
+  const isTrue = (alarm: Attention) => alarm.kind === 'runs_twice' && twins.some((vm) => isAbout(alarm, vm));
+  return (await alarmsIn(site)).filter((alarm) => !isTrue(alarm));
+}
+
 function isAbout({ problem, subjects = [] }: Attention, vm: Vm): boolean {
   const words = [...problem.split(/[ ,():]+/), ...subjects];
   return [vm.uuid, vm.name, enteredIdOf(vm)].some((name) => words.includes(name));

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { Checks } from './checks.ts';
+import { CATCH_UP_MS } from './contact.ts';
+import * as lifecycle from './libvirt/lifecycle.ts';
+import { enteredIdOf, UNBOUND } from './profile.ts';
+import { runGuests } from './run.ts';
+import { Site } from './site.ts';
+import { alarmsIn, falseAlarmsIn } from './status.ts';
+import type { Action } from './steps/step.ts';
+import { launch, virsh } from './steps/users.ts';
+import { assertSeedsPass } from './suite.ts';
+
+it('status rightly reports a second guest that has started on an unserved NIC, if its host still has a hold for the VM', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const site = new Site(stage, routes);
+    const { profile } = site;
+    const vm = profile.vms[0]!;
+    profile.ttl = undefined;
+    Object.assign(vm, { isStatic: false, isTransient: false, nics: vm.nics.slice(0, 1) });
+    await stage.wait(1);
+    await site.open();
+    for (const each of profile.vms) await site.admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+    stage.spawn(runGuests(site, new Checks(site)));
+
+    const act = async ({ run }: Action) => {
+      assert.equal(await run(), 'done');
+      await stage.wait(CATCH_UP_MS);
+    };
+    const [former, home] = site.spots.filter(({ domain }) => domain.vm === vm);
+    former!.domain.persistent = vm.nics;
+    home!.domain.persistent = vm.nics;
+    await stage.wait(CATCH_UP_MS);
+
+    // The saved guest keeps a hold for the address, which the VM then gets again on another host.
+    await act(launch(site, former!, lifecycle.start));
+    await act(virsh(former!, (daemon, domain) => lifecycle.save(daemon, domain, 'managed')));
+    await site.admin.vms.delete(vm.uuid);
+    await stage.wait(CATCH_UP_MS);
+    await act(launch(site, home!, lifecycle.start));
+    assert.deepEqual(await alarmsIn(site), []);
+
+    // libvirt has no event for the removal of a managed save, so the agent must assume that the guest resumes from it.
+    former!.domain.managed = undefined;
+    former!.domain.persistent = vm.nics.map((nic) => ({ ...nic, network: UNBOUND }));
+    await act(launch(site, former!, lifecycle.start));
+    assert.deepEqual(
+      (await alarmsIn(site)).map(({ kind }) => kind),
+      ['runs_twice'],
+    );
+    assert.deepEqual(await falseAlarmsIn(site), []);
+
+    await act(virsh(former!, lifecycle.stop));
+    assert.deepEqual(await alarmsIn(site), []);
+  }));
