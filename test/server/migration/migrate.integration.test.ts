@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import type { StateSummary } from '../../../src/server/migration/checksum.ts';
 import { EtcdClient } from '../../../src/features/cluster/etcd/client.ts';
+import { AgentNotes } from '../../../src/features/hypervisors/agent/notes.ts';
 import { runCli } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
 import { type Etcd, startEtcd } from '../../support/programs/etcd.ts';
@@ -89,6 +90,44 @@ describe('ippool migrate', { skip: missingEtcd() }, () => {
     const returned = await historyOf('--data', to, '--audit-retention', '3650');
     assert.deepEqual(returned.entries, original.entries);
     assert.doesNotMatch(returned.log, /kept for/, 'the data has that retention already');
+  });
+
+  it("an agent's note begins no wait after ippool migrate, but does on an old copy of the source", async () => {
+    const from = join(folder, 'with-agent');
+    const old = join(folder, 'with-agent-old');
+    const to = join(folder, 'with-agent-back');
+    const prefix = ['--etcd-prefix', '/agent/'];
+    const keeper = new AgentNotes({ readNotes: () => undefined, writeNotes: async () => undefined }, 'service');
+
+    /** Starts the service, and then a new VM. Resolves with its address, or with the code of the refusal. */
+    const boot = async (number: number, ...args: string[]) => {
+      const server = await startServer({ args: [...args, '--network', '10.9.0.0/24', '--strategy', 'lowest'] });
+      const client = new Client({ server: server.url });
+      const hosts = client.hosts.as({ version: '1.3.0', machine: [], keeper });
+      const networks = ['10.9.0.0/24'];
+      const nics = [{ mac: `52:54:00:00:00:0${number}`, networks }];
+      try {
+        await client.networks.update('default', { unique_mac: true });
+        await hosts.report('hv1', { bindings: [{ networks }] });
+        return await hosts.declareVm('hv1', `vm${number}`, { reason: 'start', nics }).then(
+          ({ dhcp }) => dhcp[0].ip,
+          ({ code }) => code,
+        );
+      } finally {
+        await server.stop();
+      }
+    };
+
+    assert.equal(await boot(1, '--data', from), '10.9.0.2');
+    cpSync(from, old, { recursive: true });
+
+    assert.equal((await there(from, ...prefix)).code, 0);
+    assert.equal(await boot(2, '--etcd', etcd.endpoints.join(','), ...prefix, '--node-id', 'a'), '10.9.0.3');
+
+    assert.equal((await back(to, ...prefix)).code, 0);
+    assert.equal(await boot(3, '--data', to), '10.9.0.4');
+
+    assert.equal(await boot(4, '--data', old), 'agents_pending');
   });
 
   it('ippool migrate refuses a target folder that already contains data', async () => {
