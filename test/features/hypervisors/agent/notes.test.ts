@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -43,6 +43,24 @@ async function open(t: TestContext, options: AppOptions = {}) {
   const losses = () => site.events.filter(({ type }) => type === 'loss_noticed').length;
   const waitEnds = () => eventually(() => assert.deepEqual(site.awaited, []));
   return { site, url, hostOf, hv1, hv2, startOn, losses, waitEnds };
+}
+
+/** Turns on tokens. Each tenant has a VRF and a network with the tenant's name. */
+async function withTenants(t: TestContext, url: string) {
+  const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
+  const admin = clientWith((await clientWith().tokens.create({ name: 'root', role: 'admin' })).secret);
+
+  const addTenant = async (name: string) => {
+    await admin.tokens.setTenant({ name, vrfs: [name] });
+    await admin.networks.add({ name, cidr: '10.8.0.0/28', vrf: name, unique_mac: true });
+  };
+  const hostOf = async (name: string, tenant: string) => {
+    const { secret } = await admin.tokens.create({ name, role: 'allocator', own: true, tenant });
+    const hv = new Hypervisor(t, name, url, { token: secret, networks: [tenant], dnsmasqOf: withoutProcess });
+    hv.settings.bindings[0].vrf = tenant;
+    return hv.start();
+  };
+  return { admin, addTenant, hostOf };
 }
 
 describe('a service that starts on an old copy of its data', () => {
@@ -102,28 +120,46 @@ describe('a service that starts on an old copy of its data', () => {
 
   it("a tenant's agent proves the loss, and holds up only that tenant's networks", async (t) => {
     const { site, url, startOn } = await open(t);
-    const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
-    const admin = clientWith((await clientWith().tokens.create({ name: 'root', role: 'admin' })).secret);
-    await admin.tokens.setTenant({ name: 'acme', vrfs: ['acme'] });
-    await admin.networks.add({ name: 'own', cidr: '10.8.0.0/28', vrf: 'acme', unique_mac: true });
-    const hostOf = async (name: string) => {
-      const { secret } = await admin.tokens.create({ name, role: 'allocator', own: true, tenant: 'acme' });
-      const hv = new Hypervisor(t, name, url, { token: secret, networks: ['own'], dnsmasqOf: withoutProcess });
-      hv.settings.bindings[0].vrf = 'acme';
-      return hv.start();
-    };
-    const hv3 = await hostOf('hv3');
-    const hv4 = await hostOf('hv4');
+    const { admin, addTenant, hostOf } = await withTenants(t, url);
+    await addTenant('acme');
+    await addTenant('other');
+    const hv5 = await hostOf('hv5', 'other');
+    const hv3 = await hostOf('hv3', 'acme');
+    const hv4 = await hostOf('hv4', 'acme');
     const copy = [...site.events];
     await hv4.boot(4);
     await hv3.agent.reporter.report();
-    await Promise.all([hv3.stop(), hv4.stop()]);
+    await Promise.all([hv3.stop(), hv4.stop(), hv5.stop()]);
 
     await startOn(copy);
     await hv3.start();
     await assert.rejects(hv3.boot(3), { code: 'agents_pending' });
     await admin.allocations.create({ network: 'lan', vm_id: 'other' });
+    assert.ok(!site.awaited.includes('hv5'));
+    await hv5.start();
+    assert.equal(await hv5.boot(5), '10.8.0.1');
   });
+});
+
+it("a tenant's note does not change when others get addresses", async (t) => {
+  const { url } = await open(t);
+  const { admin, addTenant, hostOf } = await withTenants(t, url);
+  await addTenant('acme');
+  await addTenant('other');
+  const hv3 = await hostOf('hv3', 'acme');
+  const hv4 = await hostOf('hv4', 'other');
+  const noteOfAcme = async () => {
+    await hv3.agent.reporter.report();
+    return JSON.parse(readFileSync(join(hv3.settings.state_dir, 'notes.json'), 'utf8')).content.notes;
+  };
+
+  const before = await noteOfAcme();
+  await hv4.boot(4);
+  await admin.allocations.create({ network: 'lan', vm_id: 'vm1' });
+  assert.deepEqual(await noteOfAcme(), before);
+
+  await hv3.boot(3);
+  assert.notDeepEqual(await noteOfAcme(), before);
 });
 
 it('after a lost volume and an import, an agent ends the wait for a host that only the allocations name', async (t) => {
