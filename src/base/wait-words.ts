@@ -6,6 +6,8 @@ import { shellWord } from './shell-quote.ts';
 export interface AwaitedProgram {
   readonly name: string;
   readonly program: keyof typeof PROGRAM_NAMES;
+  /** Set if the data has no record of the program itself. */
+  readonly is_inferred?: true | undefined;
 }
 
 /** What a wait, or a network, is waiting for. */
@@ -27,6 +29,7 @@ const OFFERS = [
   ['vm-run', 'run vm-run.sh reap'],
   ['cni', 'call the CNI plugin with CNI_COMMAND=STATUS'],
 ] as const;
+const RESTORE_TOKEN = 'create it again with ippool token create HOST --role allocator --own --from-file FILE';
 const RECORD = 'ippool allocate --vm VM --ip ADDRESS';
 
 export const LOSS = 'ippool has lost data, or was restored';
@@ -77,6 +80,9 @@ export function waitRemedyOf({ awaited, networks = [], reconnect }: WaitReasons)
       `If the service has moved, run this on ${where}: ${reconnect}`,
       'Otherwise, run ippool doctor there',
     );
+  }
+  if (awaited.some(({ program, is_inferred }) => program === 'agent' && is_inferred)) {
+    sentences.push(`If an agent's token was lost with the data, ${RESTORE_TOKEN}`);
   }
   if (scripted.length > 0) {
     const where = onlyOf(scripted) ?? (agents.length > 0 ? 'each other host' : 'each of these hosts');

@@ -142,7 +142,9 @@ function adviceOnAgent({ name, status, last_seen, restored_at, networks }: Host)
 function adviceOnWait({ name, awaited, programs }: Hypervisor): string | undefined {
   // A host that only `--wait-for` names has no program yet.
   const expected = programs.length > 0 ? programs : (['hook'] as const);
-  return awaited ? waitRemedyOf({ awaited: expected.map((program) => ({ name, program })) }) : undefined;
+  return awaited
+    ? waitRemedyOf({ awaited: expected.map((program) => ({ name, program, is_inferred: true })) })
+    : undefined;
 }
 
 function adviceOnVms({ name, status, vms }: Hypervisor): string | undefined {

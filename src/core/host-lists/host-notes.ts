@@ -22,6 +22,7 @@ import {
   type InferredReporter,
   isToAwait,
   isUnknownReporter,
+  livingAgents,
   surveyAllocations,
 } from '../roster/survey.ts';
 import { supports } from '../store/formats.ts';
@@ -40,6 +41,15 @@ export interface HostNotesOptions {
 const SELF: Scope = { actor: 'ippool', requestId: 'run' };
 /** An offer has a note in each response, and each may cost a commit. The newest ones know the most. */
 const MAX_JUDGED = 20;
+/** An agent's note travels in a header, so its names have a limit, in characters. Three agents with the longest names fit. */
+const MAX_AGENTS_LENGTH = 800;
+const MAX_SCRIPTS_LENGTH = 500;
+
+/** The reporters that a loss must await. The two kinds are chosen separately, so that neither crowds out the other. */
+interface Candidates {
+  readonly scripts: readonly NotedReporter[];
+  readonly agents: readonly NotedReporter[];
+}
 
 export class HostNotes {
   readonly #core: Core;
@@ -49,8 +59,8 @@ export class HostNotes {
   readonly #reported = new Set<string>();
   /** Finding these takes a pass over all allocations, so it is done once. Later hosts join by calling. */
   #inferred: readonly InferredReporter[] | undefined;
-  /** The reporters in each host's note, by realm and host. */
-  #encoded = { key: '', byHost: new Map<string, string>() };
+  /** The candidates of each realm, and the reporters in each host's note. */
+  #cache = { key: '', byRealm: new Map<string, Candidates>(), byHost: new Map<string, string>() };
 
   constructor(core: Core, options: HostNotesOptions) {
     this.#core = core;
@@ -91,9 +101,11 @@ export class HostNotes {
     }
   }
 
-  /** Returns a note that names no reporter, and so fits in a header. */
-  writeShort(scope: Scope): string | undefined {
-    return this.#hasBegun ? formatNote(this.#options.wait.site.roster, realmOf(scope), [], '') : undefined;
+  /** As {@link write}, for an agent. The note fits in a header. */
+  writeShort(scope: Scope, host: string): string | undefined {
+    if (!this.#hasBegun) return undefined;
+    const realm = realmOf(scope);
+    return formatNote(this.#options.wait.site.roster, realm, [], this.#reportersFor(realm, host, MAX_SCRIPTS_LENGTH));
   }
 
   /** Returns the note that a host should keep from now on. @param programs those that have started guests with its folder */
@@ -163,23 +175,44 @@ export class HostNotes {
     return [...others.filter((event) => !isRosterEvent(event)), ...own];
   }
 
-  #reportersFor(realm: string, host: string): string {
+  #reportersFor(realm: string, host: string, maxScriptsLength = Infinity): string {
     const { site } = this.#options.wait;
-    const key = `${site.roster.version} ${Math.floor(site.pool.time / HOUR_MS)}`;
-    if (key !== this.#encoded.key) this.#encoded = { key, byHost: new Map() };
+    const key = `${site.roster.version} ${site.agents.servingRevision} ${Math.floor(site.pool.time / HOUR_MS)}`;
+    if (key !== this.#cache.key) this.#cache = { key, byRealm: new Map(), byHost: new Map() };
 
-    const { byHost } = this.#encoded;
-    return byHost.getOrInsertComputed(`${realm} ${host}`, () => encodeReporters(this.#toAwait(realm), host));
+    const { byRealm, byHost } = this.#cache;
+    return byHost.getOrInsertComputed(`${realm} ${host} ${maxScriptsLength}`, () => {
+      const { scripts, agents } = byRealm.getOrInsertComputed(realm, () => this.#toAwait(realm));
+      const lists = [
+        encodeReporters(scripts, host, maxScriptsLength),
+        encodeReporters(agents, host, MAX_AGENTS_LENGTH),
+      ];
+      return lists.filter((list) => list !== '').join();
+    });
   }
 
   /** Returns the reporters that a loss must await, as far as a realm may know them. */
-  #toAwait(realm: string): NotedReporter[] {
+  #toAwait(realm: string): Candidates {
     const { site } = this.#options.wait;
     this.#inferred ??= surveyAllocations(site).inferred;
 
-    const inferred = this.#inferred.filter((each) => holdsAddresses(site.pool, each) && isUnknownReporter(site, each));
+    // An agent may have joined since the survey, and then answers for the allocations of its host.
+    const inferred = this.#inferred.filter(
+      (each) =>
+        holdsAddresses(site.pool, each) &&
+        isUnknownReporter(site, each) &&
+        (each.program === 'cni' || !site.agents.all.has(each.name)),
+    );
     const known = site.roster.reporters.filter((each) => isToAwait(site, each));
-    return [...inferred, ...known].filter((each) => realm === SITE_REALM || each.realm === realm);
+    const all = [...inferred, ...known, ...livingAgents(site)].filter(
+      (each) => realm === SITE_REALM || each.realm === realm,
+    );
+
+    const { scripts = [], agents = [] } = Object.groupBy(all, ({ program }) =>
+      program === 'agent' ? 'agents' : 'scripts',
+    );
+    // An agent is both awaited and living while it registers its VMs.
+    return { scripts, agents: [...new Map(agents.map((each) => [each.name, each])).values()] };
   }
 }
 

@@ -285,7 +285,7 @@ export class HostVisits {
     const caller = { realm: realmOf(scope), networks: scope.networks && [...scope.networks] };
     return this.#wait.site.roster
       .ofHost(host)
-      .filter((reporter) => programs.includes(reporter.program) && coversReporter(caller, reporter));
+      .filter((reporter) => programs.some((each) => each === reporter.program) && coversReporter(caller, reporter));
   }
 }
 

@@ -16,8 +16,8 @@ import { realmOf } from '../engine/scope/caller-realm.ts';
 import { type Scope, seesHosts } from '../engine/scope/scope.ts';
 import type { Network } from '../pool/network/network.ts';
 import {
-  type GuestProgram,
   type HostReporter,
+  type ReportingProgram,
   type RosterEvent,
   type RosterOrigin,
   SITE_REALM,
@@ -52,10 +52,10 @@ interface WaitReport {
   readonly remedy: string;
 }
 
-/** A host without an agent, or the scripts on a host with one. */
+/** A host without a registered agent, or the scripts on a host with one. */
 export interface ReportingHost {
   readonly host: string;
-  readonly programs: GuestProgram[];
+  readonly programs: ReportingProgram[];
   /** When it called last, in milliseconds since 1970. After a restart, or on another node, the real time may be up to a day later. */
   readonly heardAt: number | undefined;
   readonly isAwaited: boolean;
@@ -83,7 +83,7 @@ export class HostWait {
     this.#named = named;
   }
 
-  /** Whether anything but an agent is awaited. Every allocation reads this property. */
+  /** Whether anything is awaited, apart from the agents that have their own state. Every allocation reads this property. */
   get isOn(): boolean {
     const { roster } = this.site;
     if (this.#state.store.hasUnrecordedLoss) return true;
@@ -131,8 +131,9 @@ export class HostWait {
     }
 
     const reasons = this.#reasons(network);
-    // Agents alone are left to their own guard, which lets them register their VMs.
-    if (reasons.networks.length === 0 && reasons.awaited.every(({ program }) => program === 'agent')) return;
+    // The agents that the data knows are left to their own guard, which lets them register their VMs.
+    const isLeftToAgents = reasons.awaited.every(({ program, is_inferred }) => program === 'agent' && !is_inferred);
+    if (reasons.networks.length === 0 && isLeftToAgents) return;
     if (scope && !seesHosts(scope)) throw new PoolError('agents_pending', ANONYMOUS_WAIT);
     throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
       hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_DETAILS),
@@ -155,12 +156,14 @@ export class HostWait {
   reporters(scope: Scope): ReportingHost[] {
     const { roster } = this.site;
     const realm = realmOf(scope);
-    const isVisible = (reporter: HostReporter) => realm === SITE_REALM || reporter.realm === realm;
+    const isVisible = (reporter: HostReporter) =>
+      (realm === SITE_REALM || reporter.realm === realm) &&
+      (reporter.program !== 'agent' || reporter.status === 'awaited');
     const named = realm === SITE_REALM ? this.unheardNames : NONE;
 
     const hosts = new Set([...roster.reporters.filter(isVisible).map(({ name }) => name), ...named]);
     return [...hosts].sort().map((host) => {
-      const own = roster.ofHost(host).filter(isVisible);
+      const own = roster.allOfHost(host).filter(isVisible);
       const isAwaited = named.includes(host) || own.some(({ status }) => status === 'awaited');
       const times = own.map((each) => this.#calledAt.get(`${each.realm} ${host}`) ?? each.called_at ?? 0);
       return {
@@ -250,9 +253,13 @@ export class HostWait {
   }
 
   /** Whether a reporter may have got addresses in a network. */
-  #holdsUp({ realm, networks, is_inferred }: HostReporter, network: Network): boolean {
+  #holdsUp({ program, realm, networks, is_inferred }: HostReporter, network: Network): boolean {
     const { agents, tenants } = this.site;
     const tenant = tenantOfRealm(realm);
+    // If an agent's tenant was lost too, its networks may come back without that tenant.
+    if (program === 'agent' && tenant !== undefined && !tenants.find(tenant)) {
+      return tenants.nameOf(network) === undefined;
+    }
     if (tenant !== undefined && !tenants.has(tenant, network)) return false;
     if (networks === undefined || networks.includes(network.id)) return true;
 

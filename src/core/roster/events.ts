@@ -1,11 +1,14 @@
 /*
  * After a loss of data, only the hosts know which addresses their guests have. The roster therefore records who reports for each host
  * without an agent, which of them are awaited, and enough about the data's past to recognize a loss from a host's note (note.ts).
+ * Agents have their own state. The roster has an agent only if a note has named it while the data did not know it.
  */
 
 /** `hook` also stands for a user's own program, which sends lists or offers. */
 export const PROGRAMS = ['hook', 'vm-run', 'cni'] as const;
 export type GuestProgram = (typeof PROGRAMS)[number];
+
+export type ReportingProgram = GuestProgram | 'agent';
 
 /** The realm of a caller who speaks for a whole host. Any other realm is `tenant:NAME`, or `token:NAME` for a token with some networks. */
 export const SITE_REALM = '';
@@ -13,7 +16,7 @@ export const SITE_REALM = '';
 /** A program that starts guests on a host, and saves their addresses. */
 export interface ReporterKey {
   readonly name: string;
-  readonly program: GuestProgram;
+  readonly program: ReportingProgram;
   /** A tenant can send any host's name, so its reporters are separate from those of the site, and from those of other tenants. */
   readonly realm: string;
 }

@@ -69,12 +69,13 @@ export function reporterEvent(
   return { ...reporter, type: 'reporter_set', status, ...origin };
 }
 
-/** Leaves out the retired hosts, and completes the others with what the data knows. */
+/** Leaves out the retired hosts and the agents that have their own state, and completes the others with what the data knows. */
 function withStored(
-  { roster }: RosterSite,
+  { roster, agents }: RosterSite,
   noted: readonly Omit<HostReporter, 'status'>[],
 ): Omit<HostReporter, 'status'>[] {
   return noted
     .filter((each) => !roster.isRetired(each.name) && roster.hasRoomFor(each))
+    .filter(({ name, program }) => program !== 'agent' || !agents.all.has(name))
     .map((each) => roster.find(each) ?? { ...each, is_inferred: true });
 }

@@ -26,7 +26,7 @@ export function lossIn(lost: readonly DomainEvent[]): LossNoticed | undefined {
 export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<HostReporter, 'status'>[] {
   return lost.flatMap((event) => {
     const { name, program, realm = SITE_REALM, networks, has_started } = event;
-    const isReporter = name !== undefined && program !== undefined && PROGRAMS.includes(program);
+    const isReporter = name !== undefined && program !== undefined && program !== 'agent' && PROGRAMS.includes(program);
     return isReporter ? { name, program, realm, networks, has_started } : reportersOfAddress(site, event);
   });
 }

@@ -2,7 +2,7 @@
  * Each host keeps a note of how far the data had come when it last called. If the data has not come that far, it has been lost, or replaced
  * with an old copy. No clock is involved. A note is one word, whose parts are separated by `~`:
  *
- *     1~0.0~7.k3x9f0q2m1~42~hook~hv2:hook!,hv3:cni:tenant%3Aacme
+ *     1~0.0~7.k3x9f0q2m1~42~hook~hv2:hook!,hv3:cni:tenant%3Aacme,hv4:agent
  *     │ │   │            │  │    └ reporters to await after a loss: name, program, realm; `!` stands for `has_started`
  *     │ │   │            │  └ the programs that have started guests with this note
  *     │ │   │            └ the number of addresses that the realm had got in this run; `@REALM` follows unless that is the site
@@ -33,6 +33,7 @@ export interface HostNote {
 const FOLLOWING = 16;
 /** The newest hosts are those that the other notes are most likely to lack. */
 const NEWEST = 8;
+const MAX_CHOSEN = 2 * FOLLOWING + NEWEST;
 /** A note that claims more is forged, and would raise the generation beyond what a note can hold. */
 const MAX_LOST_GENERATIONS = 1000;
 
@@ -94,24 +95,40 @@ function ownGenerationOf(roster: Roster, realm: string): number {
   return realm === SITE_REALM ? 0 : roster.generationOf(realm);
 }
 
-/** Chooses the reporters for the note of one host. @param all in the order in which their hosts have joined */
-export function encodeReporters(all: readonly NotedReporter[], host: string): string {
+/**
+ * Chooses the reporters for the note of one host.
+ *
+ * @param all in the order in which their hosts have joined
+ * @param maxLength if the names are too long for it, the host itself and its next neighbor come first
+ */
+export function encodeReporters(all: readonly NotedReporter[], host: string, maxLength = Infinity): string {
   const start = all.findIndex(({ name }) => name === host);
   const following = [...all.slice(start + 1), ...all.slice(0, start + 1)].slice(0, FOLLOWING);
   const own = all.filter(({ name }) => name === host).slice(0, FOLLOWING);
+  const newest = all.slice(-NEWEST).reverse();
+  const others = following.flatMap((each, index) => [each, ...newest.slice(index, index + 1)]);
 
-  const words = [...own, ...following, ...all.slice(-NEWEST)].map(({ name, program, realm, has_started }) => {
-    const parts = [name, program, ...(realm === SITE_REALM ? [] : [realm])];
-    return parts.map(escaped).join(':') + (has_started ? '!' : '');
-  });
-  return [...new Set(words)].join();
+  const words: string[] = [];
+  let room = maxLength;
+  for (const word of new Set([...own, ...others].map(wordOf))) {
+    if (word.length > room) continue;
+    words.push(word);
+    room -= word.length + 1;
+  }
+  return words.join();
+}
+
+function wordOf({ name, program, realm, has_started }: NotedReporter): string {
+  const parts = [name, program, ...(realm === SITE_REALM ? [] : [realm])];
+  return parts.map(escaped).join(':') + (has_started ? '!' : '');
 }
 
 /** Skips whatever is malformed, because a host may have stored anything. */
 export function reportersOfNote({ reporters }: HostNote): NotedReporter[] {
-  return reporters.split(',', 2 * FOLLOWING + NEWEST).flatMap((word) => {
+  // Scripts and agents are chosen separately.
+  return reporters.split(',', 2 * MAX_CHOSEN).flatMap((word) => {
     const [name = '', kind, realm = SITE_REALM] = word.replace(/!$/, '').split(':').map(unescaped);
-    const program = PROGRAMS.find((each) => each === kind);
+    const program = kind === 'agent' ? kind : PROGRAMS.find((each) => each === kind);
     if (!program || !/^[!-~]{1,255}$/.test(name) || !/^[ -~]{0,253}$/.test(realm)) return [];
     return { name, program, realm, ...(word.endsWith('!') && { has_started: true as const }) };
   });

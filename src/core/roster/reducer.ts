@@ -105,7 +105,7 @@ function isCounted(event: PoolEvent): event is CountedEvent {
 }
 
 function emptySite(): RosterSite {
-  const agents = { all: new Map(), isServed: () => false };
+  const agents = { all: new Map(), servingRevision: 0, isServed: () => false, networksOf: () => [] };
   return { roster: new Roster(), pool: new AddressSpace(), tenants: new TenantTable(), agents };
 }
 

@@ -72,12 +72,17 @@ export class Roster {
     return [...this.#reporters.values()].flat();
   }
 
+  /** Returns the reporters of a host, except its agent. */
   ofHost(name: string): readonly ReporterSet[] {
+    return this.allOfHost(name).filter(({ program }) => program !== 'agent');
+  }
+
+  allOfHost(name: string): readonly ReporterSet[] {
     return this.#reporters.get(name) ?? [];
   }
 
   find({ name, program, realm }: ReporterKey): ReporterSet | undefined {
-    return this.ofHost(name).find((each) => each.program === program && each.realm === realm);
+    return this.allOfHost(name).find((each) => each.program === program && each.realm === realm);
   }
 
   hasRoomFor(key: ReporterKey): boolean {
@@ -184,7 +189,7 @@ export class Roster {
 
   #set(event: ReporterSet): void {
     const replaced = this.find(event);
-    this.#reporters.set(event.name, [...this.ofHost(event.name).filter((each) => each !== replaced), event]);
+    this.#reporters.set(event.name, [...this.allOfHost(event.name).filter((each) => each !== replaced), event]);
     if (tenantOfRealm(event.realm) === undefined) this.#retired.delete(event.name);
   }
 

@@ -17,7 +17,11 @@ const IDLE_MS = 30 * DAY_MS;
 export interface KnownAgents {
   /** By name. */
   readonly all: ReadonlyMap<string, unknown>;
+  /** Changes whenever the result of {@link networksOf} does for any host. */
+  readonly servingRevision: number;
   isServed(network: string): boolean;
+  /** Returns the IDs of the networks in which a host's guests may have addresses from its agent. A dead host has none. */
+  networksOf(name: string): readonly string[];
 }
 
 /** The roster, with the states that say whom it must await. */
@@ -57,6 +61,20 @@ export function mayHaveAddresses({ roster, pool, agents }: RosterSite, reporter:
       ({ network, allocation }) =>
         guestProgramOf(allocation.attributes) === program && !(mayBeReplaced && agents.isServed(network.id)),
     );
+}
+
+/** Returns an agent as notes name it. It belongs to a tenant if all of these networks do. */
+export function agentReporterOf({ pool, tenants }: RosterSite, name: string, networks: readonly string[]): ReporterKey {
+  const owners = networks.flatMap((id) => pool.find(id) ?? []).map((network) => tenants.nameOf(network));
+  return { name, program: 'agent', realm: new Set(owners).size === 1 ? tenantRealm(owners[0]) : SITE_REALM };
+}
+
+/** Returns the agents whose guests may have addresses, in the order in which they have joined. */
+export function livingAgents(site: RosterSite): ReporterKey[] {
+  return [...site.agents.all.keys()].flatMap((name) => {
+    const networks = site.agents.networksOf(name);
+    return networks.length > 0 ? agentReporterOf(site, name, networks) : [];
+  });
 }
 
 /** Returns the program that has made an allocation with a host, unless an agent has. */

@@ -46,8 +46,10 @@ export function awaitedStartError(
 }
 
 function reasonsOf(hosts: HostTable, names: readonly string[]): WaitReasons {
+  // The roster may await an agent that the data lacks. That host most likely has the same hypervisor as the others.
+  const examples = names.length > 0 ? names : [...hosts.all.keys().take(1)];
   return agentWaitOf(
     names,
-    names.flatMap((name) => hosts.all.get(name)?.report.settings ?? []),
+    examples.flatMap((name) => hosts.all.get(name)?.report.settings ?? []),
   );
 }

@@ -52,7 +52,7 @@ function withInventory(report: HostReported, known: Host | undefined): HostRepor
 }
 
 function servedBy(host: Host | undefined): string {
-  return host && !host.death ? JSON.stringify(host.report.networks) : '';
+  return host && !host.death ? JSON.stringify([host.report.networks, host.report.former_networks]) : '';
 }
 
 /** Two nodes belong to the same cluster if either lists the other as a peer. */
@@ -91,6 +91,7 @@ export class HostTable {
   readonly #latest = new Map<string, ReadonlyMap<string, number>>();
   #revision = 0;
   #recoveryRevision = 0;
+  #servingRevision = 0;
 
   /** Changes with every {@link HostEvent}, so that values derived from the reports can be cached. */
   get revision(): number {
@@ -100,6 +101,11 @@ export class HostTable {
   /** Changes at least whenever the awaited hosts or the disputes do. */
   get recoveryRevision(): number {
     return this.#recoveryRevision;
+  }
+
+  /** Changes whenever a host joins, dies, or serves other networks. */
+  get servingRevision(): number {
+    return this.#servingRevision;
   }
 
   /** All hosts, by name. */
@@ -133,6 +139,12 @@ export class HostTable {
    */
   guards(name: string, network: string): boolean {
     return this.serves(name, network) || this.#formerlyServing.get(network).includes(name);
+  }
+
+  /** Returns the IDs of the networks that a host {@link guards}. */
+  networksOf(name: string): readonly string[] {
+    const host = this.#hosts.get(name);
+    return host && !host.death ? [...host.report.networks, ...(host.report.former_networks ?? [])] : [];
   }
 
   /** Whether any host {@link guards} a network. */
@@ -239,7 +251,10 @@ export class HostTable {
     else this.#hosts.delete(event.name);
     this.#index('add', host);
     this.#latest.clear();
-    if (servedBy(known) !== servedBy(host)) this.#sorted.clear();
+    if (servedBy(known) !== servedBy(host)) {
+      this.#sorted.clear();
+      this.#servingRevision++;
+    }
     if (event.type !== 'host_removed') return;
     for (const place of this.#guests.get(event.name)?.addresses ?? []) {
       this.#running.delete(guestPlaceKeyOf(place), event.name);

@@ -20,7 +20,8 @@ import { HoldTransfers } from './hold-transfers.ts';
 import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideAgentForHook } from './lost-agents.ts';
 import { decideHoldsAfterDisputes } from './lost-holds.ts';
-import { judgeAgentNotes } from './notes.ts';
+import { decideDeletedAgent, hearNotedAgent } from './noted-agents.ts';
+import { judgeAgentNotes, judgeNewAgentNotes } from './notes.ts';
 import { decideAwaitedHeirs, decideInheritance, peerStatesOf } from './peers.ts';
 import { type AgentReport, decideReport, recoveryAfter, refuseLateReport } from './report.ts';
 import { defaultResolversOf, otherResolversOf } from './resolvers.ts';
@@ -62,6 +63,7 @@ export class Hosts {
 
     return recordingConflicts(this.#options, scope, agent, async () => {
       requireAccess(scope, agent.host);
+      await judgeNewAgentNotes(this.#options, scope, agent);
       await this.#holdAfterDisputes(scope, agent, report);
 
       let bindings: ResolvedBinding[] = [];
@@ -81,6 +83,7 @@ export class Hosts {
       await judgeAgentNotes(this.#options, scope, agent);
       await hostNotes.tryToBeginRun();
       await this.#awaitInsteadOfHook(scope, agent.host);
+      await hearNotedAgent(this.#options, scope, agent.host);
 
       await this.#followAddresses(scope, { name: agent.host, addresses: report.addresses }, former);
       await this.#openAddedRanges(scope, agent.host, former);
@@ -103,8 +106,8 @@ export class Hosts {
   }
 
   /** Returns the note that an agent should keep. Call it only after a report or a start has succeeded. */
-  noteFor(scope: Scope): string | undefined {
-    return this.#options.hostNotes.writeShort(scope);
+  noteFor(scope: Scope, host: string): string | undefined {
+    return this.#options.hostNotes.writeShort(scope, host);
   }
 
   /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */
@@ -195,7 +198,12 @@ export class Hosts {
       }
       const events = await decideVacate(visibility.networks(scope), name, origin);
       const removal: HostEvent = { type: 'host_removed', name, ...origin };
-      return { events, also: hosts.all.has(name) ? [removal] : [], result: undefined };
+      const host = hosts.all.get(name);
+      return {
+        events,
+        also: host ? [removal, ...decideDeletedAgent(this.#options, host, origin)] : [],
+        result: undefined,
+      };
     };
     await changes.exclusively(() => transactions.commitExclusive(scope, () => ALL, decide));
     this.#seen.delete(name);

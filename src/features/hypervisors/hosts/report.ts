@@ -18,6 +18,7 @@ import type { Host } from '../host-state/table.ts';
 import type { BindingRequest, ResolvedBinding } from './bindings.ts';
 import { decideTriggers, isCredible } from './filter/findings.ts';
 import { type CallingAgent, refusedMachineOf } from './identity.ts';
+import { isAwaitedNewcomer } from './noted-agents.ts';
 import { STORE_MS } from './status.ts';
 import { placedOn } from '../../../core/pool/decide/host.ts';
 import { supports } from '../../../core/store/formats.ts';
@@ -110,7 +111,7 @@ export function decideReport(
   const former = unresolved.length > 0 ? (before?.networks ?? []).filter((id) => pool.find(id)) : [];
   const current = bindings.flatMap(({ networks }) => networks.map(({ id }) => id));
   const named_by_cidr = [...new Set(bindings.flatMap(({ namedByCidr }) => namedByCidr))].sort();
-  const recovery = recoveryAfter(before, report);
+  const recovery = isAwaitedNewcomer(options, name) ? { restored_at: origin.at } : recoveryAfter(before, report);
   const machine = before?.machine ?? marks;
   const refused = known && refusedMachineOf(known, origin.at);
   const networks = [...new Set([...current, ...former])].sort();

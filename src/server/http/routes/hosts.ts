@@ -43,8 +43,8 @@ export function hostHandlers(
 ): Handlers<typeof HOST_OPERATIONS> {
   const view = new HostVmViews();
   const feeds = new FeedStreams(hostFeeds, health);
-  const addNote = (ctx: Context) => {
-    const note = hosts.noteFor(scopeOf(ctx));
+  const addNote = (ctx: Context, host: string) => {
+    const note = hosts.noteFor(scopeOf(ctx), host);
     if (note !== undefined) ctx.set(NOTE_HEADER, note);
   };
 
@@ -148,7 +148,7 @@ export function hostHandlers(
       const dnsGroups = dnsGroupsOf(bindings);
       const views = bindings.map((binding) => viewBinding(binding, resolversOf, guardedOf, dnsGroups));
       const optional = { ...(peers && { peers }), ...(disputed && { disputed: [...disputed] }) };
-      addNote(ctx);
+      addNote(ctx, params.host);
       respondJson(ctx, 200, { ...viewHost(host), bindings: views, ...optional } satisfies RegisteredHost);
     },
 
@@ -211,7 +211,7 @@ export function hostHandlers(
         epoch: requestEpochOf(ctx),
       };
       const vm = await hostVms.declare(scopeOf(ctx), agentOf(ctx, params.host), request);
-      addNote(ctx);
+      addNote(ctx, params.host);
       respondJson(ctx, 200, view.vm(vm));
     },
 

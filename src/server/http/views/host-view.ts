@@ -58,7 +58,12 @@ export function viewHypervisor({ name, agent, reporter, isRetired }: KnownHost, 
     ...agent,
     problems: [...agent.problems, ...obstacles.map((text) => ({ kind: 'other', text }))],
   });
-  return { ...host, vms, awaited: isAwaited || agent.restoredAt !== undefined, programs: ['agent', ...programs] };
+  return {
+    ...host,
+    vms,
+    awaited: isAwaited || agent.restoredAt !== undefined,
+    programs: [...new Set(['agent', ...programs] as const)],
+  };
 }
 
 export function viewBinding(

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../../../src/client/client.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
-import { parseNote } from '../../../../src/core/roster/note.ts';
+import { parseNote, reportersOfNote } from '../../../../src/core/roster/note.ts';
 import { AgentNotes } from '../../../../src/features/hypervisors/agent/notes.ts';
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { connectionOf } from '../../../../src/features/hypervisors/agent/successor.ts';
-import { RosterSite } from '../../../core/roster/site.ts';
+import { ADMIN, RosterSite } from '../../../core/roster/site.ts';
 import type { AppOptions } from '../../../support/app.ts';
 import { eventually } from '../../../support/until.ts';
 import { Hypervisor, withoutProcess } from './site.ts';
@@ -43,6 +43,16 @@ async function open(t: TestContext, options: AppOptions = {}) {
   const losses = () => site.events.filter(({ type }) => type === 'loss_noticed').length;
   const waitEnds = () => eventually(() => assert.deepEqual(site.awaited, []));
   return { site, url, hostOf, hv1, hv2, startOn, losses, waitEnds };
+}
+
+function noteOf({ settings }: Hypervisor): string {
+  return JSON.parse(readFileSync(join(settings.state_dir, 'notes.json'), 'utf8')).content.notes.at(-1);
+}
+
+function namesIn(note: string): string[] {
+  return reportersOfNote(parseNote(note))
+    .map(({ name }) => name)
+    .sort();
 }
 
 /** Turns on tokens. Each tenant has a VRF and a network with the tenant's name. */
@@ -141,6 +151,208 @@ describe('a service that starts on an old copy of its data', () => {
   });
 });
 
+describe('an agent that only a note names', () => {
+  /** `hv3` joins after the copy, and has a guest with 10.9.0.2. Only `hv1` and `hv2` have come back. */
+  async function withoutHv3(t: TestContext) {
+    const opened = await open(t);
+    const { site, hostOf, hv1, hv2, startOn } = opened;
+    const copy = [...site.events];
+    const hv3 = await hostOf('hv3').start();
+    assert.equal(await hv3.boot(3), '10.9.0.2');
+    await hv3.stop();
+    await Promise.all([hv1.agent.reporter.report(), hv2.agent.reporter.report()]);
+
+    const lateNote = noteOf(hv1);
+
+    await startOn(copy);
+    await Promise.all([hv1.start(), hv2.start()]);
+    await eventually(() => assert.ok(site.awaited.every((name) => name === 'hv3')));
+    return { ...opened, hv3, lateNote };
+  }
+
+  it('is awaited if it has joined after an old copy was made', async (t) => {
+    const { hv1, hv3, losses, waitEnds } = await withoutHv3(t);
+    assert.equal(await hv1.boot(1).catch(({ code }) => code), 'agents_pending');
+
+    await hv3.start();
+    await waitEnds();
+    assert.deepEqual([await hv1.boot(1), losses()], ['10.9.0.3', 1]);
+  });
+
+  it('is awaited after a lost volume', async (t) => {
+    const { site, hv1, hv2, startOn, losses, waitEnds } = await open(t);
+    assert.equal(await hv2.boot(2), '10.9.0.2');
+    assert.equal(await hv1.boot(1), '10.9.0.3');
+
+    await startOn([]);
+    await hv1.start();
+    await eventually(() => assert.ok(!site.awaited.includes('hv1')));
+    assert.equal(await hv1.boot(3).catch(({ code }) => code), 'agents_pending');
+    assert.equal(await hv1.boot(1), '10.9.0.3');
+
+    await hv2.start();
+    await waitEnds();
+    assert.deepEqual([await hv1.boot(3), losses()], ['10.9.0.4', 1]);
+  });
+
+  it('holds up a network that is added only after the agent has reported', async (t) => {
+    const { site, url, hostOf, hv1, hv2, startOn, waitEnds } = await open(t);
+    const admin = new Client({ server: url, fetch: nodeFetch() });
+    const addNetwork = () => admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/28', unique_mac: true });
+    const allocate = () => admin.allocations.create({ network: 'dmz', vm_id: 'new' });
+    await addNetwork();
+    const hv3 = await hostOf('hv3', ['dmz']).start();
+    assert.equal(await hv3.boot(3), '10.8.0.1');
+    await hv3.stop();
+
+    await startOn([]);
+    await Promise.all([hv3.start(), hv1.start(), hv2.start()]);
+    await eventually(() => assert.match(site.app.hostWait.report?.problem ?? '', /hv3 has reported, but 10\.8\.0\.1/));
+    await hv3.stop();
+    await addNetwork();
+    await assert.rejects(allocate(), { code: 'agents_pending' });
+
+    await hv3.start();
+    await waitEnds();
+    assert.equal((await allocate()).ip, '10.8.0.2');
+  });
+
+  it('is listed as awaited, with advice about its token', async (t) => {
+    const { site, url } = await withoutHv3(t);
+    const listed = await new Client({ server: url, fetch: nodeFetch() }).hosts.listAll();
+    const { awaited, programs } = listed.find(({ name }) => name === 'hv3');
+    assert.deepEqual([awaited, programs], [true, ['agent']]);
+    assert.match(site.app.hostWait.report.remedy, /token create/);
+    assert.doesNotMatch(site.app.hostWait.report.remedy, /vm-hook/);
+  });
+
+  const ENDINGS = {
+    resumed: (admin) => admin.hosts.resume('hv3'),
+    retired: (admin) => admin.hosts.declareDead('hv3'),
+    deleted: async (admin, hv3, waitEnds) => {
+      await hv3.start();
+      await waitEnds();
+      await hv3.stop();
+      await admin.hosts.declareDead('hv3', { force: true });
+      await admin.hosts.remove('hv3');
+    },
+  };
+  for (const [ending, end] of Object.entries(ENDINGS)) {
+    it(`is not awaited again for a late note once it is ${ending}`, async (t) => {
+      const { site, url, hv3, lateNote, waitEnds } = await withoutHv3(t);
+      await end(new Client({ server: url, fetch: nodeFetch() }), hv3, waitEnds);
+      await site.app.hostNotes.judge(ADMIN, 'hv1', [parseNote(lateNote)]);
+      assert.deepEqual(site.awaited, []);
+    });
+  }
+
+  it("is awaited after a hook's note, and does not end the wait for the hook on its host", async (t) => {
+    const { site, url, hv1, hv2, startOn } = await open(t);
+    await new Client({ server: url, fetch: nodeFetch() }).networks.add({ name: 'dmz', cidr: '10.8.0.0/28' });
+    await site.call('hv2', 'vm2', { network: 'dmz' });
+    await site.call('hv9', 'vm9', { network: 'dmz' });
+
+    await startOn([]);
+    await site.call('hv9');
+    assert.deepEqual(site.awaited, ['hv1', 'hv2']);
+
+    await Promise.all([hv1.start(), hv2.start()]);
+    await eventually(() => assert.match(site.app.hostWait.report.problem, /heard from hv2$/));
+    await site.call('hv2');
+    assert.deepEqual(site.awaited, []);
+  });
+
+  it("holds up only its tenant's networks", async (t) => {
+    const { site, url, startOn } = await open(t);
+    const { admin, addTenant, hostOf } = await withTenants(t, url);
+    await addTenant('acme');
+    await addTenant('other');
+    const hv3 = await hostOf('hv3', 'acme');
+    const hv5 = await hostOf('hv5', 'other');
+    const copy = [...site.events];
+    const hv4 = await hostOf('hv4', 'acme');
+    await hv4.boot(4);
+    await hv3.agent.reporter.report();
+    assert.deepEqual(namesIn(noteOf(hv3)), ['hv3', 'hv4']);
+    const noteOfSite = site.app.hostNotes.writeShort(ADMIN, 'hv1');
+    await Promise.all([hv3.stop(), hv4.stop(), hv5.stop()]);
+
+    await startOn(copy);
+    await hv3.start();
+    await eventually(() => assert.deepEqual(site.awaited, ['hv4']));
+    await assert.rejects(hv3.boot(3), { code: 'agents_pending' });
+
+    await site.app.hostNotes.judge(ADMIN, 'hv1', [parseNote(noteOfSite)]);
+    for (const host of ['hv1', 'hv2']) await admin.hosts.resume(host);
+    await admin.allocations.create({ network: 'lan', vm_id: 'other' });
+    assert.ok(site.awaited.includes('hv4'));
+  });
+});
+
+describe("the names in an agent's note", () => {
+  it('leave out a dead agent', async (t) => {
+    const { url, hv1, hv2 } = await open(t);
+    await hv1.agent.reporter.report();
+    assert.deepEqual(namesIn(noteOf(hv1)), ['hv1', 'hv2']);
+
+    await hv2.stop();
+    await new Client({ server: url, fetch: nodeFetch() }).hosts.declareDead('hv2', { force: true });
+    await hv1.agent.reporter.report();
+    assert.deepEqual(namesIn(noteOf(hv1)), ['hv1']);
+  });
+
+  it('have no hook for imported VMs whose host has got an agent since', async (t) => {
+    const { url, hostOf, hv1, startOn } = await open(t);
+    const admin = new Client({ server: url, fetch: nodeFetch() });
+    await admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/28', unique_mac: true });
+    await admin.import({ allocations: [{ network: 'dmz', ip: '10.8.0.9', vm_id: 'vm9', host: 'hv3' }] });
+    await startOn();
+    await hv1.start();
+    assert.match(noteOf(hv1), /hv3:hook/);
+
+    await hostOf('hv3', ['dmz']).start();
+    await hv1.agent.reporter.report();
+    assert.doesNotMatch(noteOf(hv1), /hv3:hook/);
+  });
+
+  it('reach every host and fit in a header, although the names are long and the notes are many', async (t) => {
+    const { site, url } = await open(t);
+    const { hosts } = new Client({ server: url, fetch: nodeFetch() });
+    const names = Array.from({ length: 30 }, (_, index) => `${index}`.padEnd(253, `.${'x'.repeat(50)}`));
+    for (const name of names) await hosts.report(name, { bindings: [{ networks: ['lan'] }] });
+    for (const name of names.slice(0, 5)) await site.call(`h${name.slice(0, 240)}`, `vm${name[0]}`);
+    const noteFor = (name: string) => site.app.hostNotes.writeShort(ADMIN, name);
+
+    const reached = new Set(['hv1']);
+    for (const name of reached) {
+      const agents = reportersOfNote(parseNote(noteFor(name))).filter(({ program }) => program === 'agent');
+      for (const agent of agents) reached.add(agent.name);
+    }
+    assert.equal(reached.size, 32);
+
+    const keeper = new AgentNotes({ readNotes: () => undefined, writeNotes: async () => undefined }, 'service');
+    const notes = Array.from({ length: 8 }, (_, index) => noteFor(names[0]).replace(/~\d+~~/, `~${100 - index}~~`));
+    for (const note of notes) await keeper.replace([], note);
+    assert.ok(keeper.notes.join(' ').length <= 2048);
+    assert.deepEqual([keeper.notes.length, keeper.notes.at(-1)], [8, notes.at(-1)]);
+  });
+
+  it('count for the shortened notes that the agent sends with it', async (t) => {
+    const { site, url, hostOf, hv1, startOn } = await open(t);
+    await hv1.boot(1);
+    const copy = [...site.events];
+    const hv3 = await hostOf('hv3').start();
+    const late = noteOf(hv3);
+    await hv3.boot(3);
+    const shortened = noteOf(hv3).replace(/[^~]*$/, '');
+    await hv3.stop();
+
+    await startOn(copy);
+    await fetch(`${url}/api/v1/hosts/hv1/vms/vm1`, { headers: { 'X-Note': `${shortened} ${late}` } });
+    assert.ok(site.awaited.includes('hv3'));
+  });
+});
+
 it("a tenant's note does not change when others get addresses", async (t) => {
   const { url } = await open(t);
   const { admin, addTenant, hostOf } = await withTenants(t, url);
@@ -163,7 +375,7 @@ it("a tenant's note does not change when others get addresses", async (t) => {
 });
 
 it('after a lost volume and an import, an agent ends the wait for a host that only the allocations name', async (t) => {
-  const { site, url, hostOf, hv1, startOn, waitEnds } = await open(t);
+  const { site, url, hostOf, hv1, hv2, startOn, waitEnds } = await open(t);
   const admin = new Client({ server: url, fetch: nodeFetch() });
   const addNetwork = () => admin.networks.add({ name: 'dmz', cidr: '10.8.0.0/28', unique_mac: true });
   await addNetwork();
@@ -177,7 +389,7 @@ it('after a lost volume and an import, an agent ends the wait for a host that on
   await hv1.start();
   assert.ok(site.awaited.includes('hv3'));
 
-  await hv3.start();
+  await Promise.all([hv2.start(), hv3.start()]);
   await waitEnds();
   assert.equal((await admin.vms.get('vm3')).host, 'hv3');
 });
