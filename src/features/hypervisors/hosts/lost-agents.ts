@@ -43,7 +43,7 @@ export function decideAgentForHook(
   const hooks = roster
     .ofHost(name)
     .filter(({ program, status, is_inferred }) => program === 'hook' && status === 'awaited' && is_inferred)
-    .filter(({ networks }) => networks?.every((id) => hosts.serves(name, id)));
+    .filter(({ networks, has_started }) => !has_started && networks?.every((id) => hosts.serves(name, id)));
   if (!host || hooks.length === 0) return [];
 
   return [...decideAwaited([host], origin.at), ...hooks.map((hook) => reporterEvent(hook, 'heard', origin))];

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../../../src/client/client.ts';
 import { nodeFetch } from '../../../../src/client/node-fetch.ts';
+import { reporterEvent } from '../../../../src/core/roster/loss.ts';
 import { parseNote, reportersOfNote } from '../../../../src/core/roster/note.ts';
 import { AgentNotes } from '../../../../src/features/hypervisors/agent/notes.ts';
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
@@ -392,6 +393,16 @@ it('after a lost volume and an import, an agent ends the wait for a host that on
   await Promise.all([hv2.start(), hv3.start()]);
   await waitEnds();
   assert.equal((await admin.vms.get('vm3')).host, 'hv3');
+});
+
+it('an agent does not end the wait for a noted hook whose token is limited to the same networks', async (t) => {
+  const { site, hv1 } = await open(t);
+  const networks = site.app.hostWait.site.agents.networksOf('hv1');
+  const hook = { name: 'hv1', program: 'hook', realm: '', networks, is_inferred: true, has_started: true } as const;
+  await site.app.changes.run(ADMIN, (origin) => [reporterEvent(hook, 'awaited', origin)]);
+
+  await hv1.agent.reporter.report();
+  assert.equal(site.app.hostWait.site.roster.find(hook)?.status, 'awaited');
 });
 
 it('an agent reads version 3 of notes.json', async (t) => {
