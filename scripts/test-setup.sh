@@ -117,7 +117,7 @@ install_all() {
   cached release-7eebf64a build_release 7eebf64a
   cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-7eebf64a"
   # The reference of `npm run bench -- guard`.
-  cached release-85305f01 build_release 85305f01
+  cached release-6e68e246 build_release 6e68e246
   # 0.1.0 only makes the oldest installations and Terraform states, which the current code then takes over.
   cached release-568267cc build_release 568267cc
   cached npm-568267cc install_release release-568267cc

@@ -8,7 +8,7 @@ import { countInstructions, type Counts } from './count.ts';
 import { PATHS } from './paths.ts';
 
 /** The build that others are compared with. scripts/test-setup.sh makes it from this commit. */
-const REFERENCE = { commit: '85305f01', build: 'release-85305f01' };
+const REFERENCE = { commit: '6e68e246', build: 'release-6e68e246' };
 
 interface Round {
   readonly own: Counts;
