@@ -103,7 +103,10 @@ function ownGenerationOf(roster: Roster, realm: string): number {
  */
 export function encodeReporters(all: readonly NotedReporter[], host: string, maxLength = Infinity): string {
   const start = all.findIndex(({ name }) => name === host);
-  const following = [...all.slice(start + 1), ...all.slice(0, start + 1)].slice(0, FOLLOWING);
+  const ring = [...all.slice(start + 1), ...all.slice(0, start + 1)];
+  // The notes of other realms name no host of the site, so the chain must not depend on them.
+  const nextOfSite = ring.filter(({ name, realm }) => realm === SITE_REALM && name !== host).slice(0, 1);
+  const following = [...new Set([...nextOfSite, ...ring.slice(0, FOLLOWING)])].slice(0, FOLLOWING);
   const own = all.filter(({ name }) => name === host).slice(0, FOLLOWING);
   const newest = all.slice(-NEWEST).reverse();
   const others = following.flatMap((each, index) => [each, ...newest.slice(index, index + 1)]);

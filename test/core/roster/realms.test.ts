@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
+import { encodeReporters } from '../../../src/core/roster/note.ts';
 import { ADMIN, RosterSite } from './site.ts';
 
 const PENDING = 'agents_pending';
@@ -97,4 +98,16 @@ describe("a host's own token", () => {
     await site.allocate('elsewhere', { network: 'other' });
     assert.equal(await site.call('hv2', 'new', own('hv2')), undefined);
   });
+});
+
+it("the site's notes reach all of its hosts, although many hosts of a tenant have joined between them", () => {
+  const agentOf = (name: string, realm = '') => ({ name, program: 'agent', realm }) as const;
+  const ofTenant = (prefix: string) => Array.from({ length: 20 }, (_, n) => agentOf(`${prefix}${n}`, 'tenant:acme'));
+  const all = [agentOf('hv1'), ...ofTenant('a'), agentOf('hv2'), ...ofTenant('b')];
+
+  // A tenant's notes name no host of the site, so these two must name each other.
+  for (const maxLength of [Infinity, 100]) {
+    assert.match(encodeReporters(all, 'hv1', maxLength), /hv2:agent/);
+    assert.match(encodeReporters(all, 'hv2', maxLength), /hv1:agent/);
+  }
 });
