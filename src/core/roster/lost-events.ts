@@ -25,8 +25,10 @@ export function lossIn(lost: readonly DomainEvent[]): LossNoticed | undefined {
 
 export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<HostReporter, 'status'>[] {
   return lost.flatMap((event) => {
-    const { name, program, realm = SITE_REALM, networks, has_started } = event;
-    const isReporter = name !== undefined && program !== undefined && program !== 'agent' && PROGRAMS.includes(program);
+    const { name, program, realm = SITE_REALM, networks, has_started, status } = event;
+    // An agent that is no longer awaited has its own state, or was deleted.
+    const mayHaveGuests = program === 'agent' ? status === 'awaited' : PROGRAMS.some((each) => each === program);
+    const isReporter = name !== undefined && program !== undefined && mayHaveGuests;
     return isReporter ? { name, program, realm, networks, has_started } : reportersOfAddress(site, event);
   });
 }

@@ -48,6 +48,7 @@ describe('the wait after a repair', () => {
 
   const LOST = {
     'its first call': [joined('hv2', 'cni'), 'hv2 cni'],
+    'the wait for its agent': [{ ...joined('hv2', 'agent'), status: 'awaited' }, 'hv2 agent'],
     'its only address': [startedOn('hv2', 4), 'hv2 hook'],
     'its only guest of vm-run.sh': [startedOn('hv2', 4, { lifetime: 'run' }), 'hv2 vm-run'],
   };
@@ -63,6 +64,11 @@ describe('the wait after a repair', () => {
     const records = [...BEFORE, joined('hv2'), startedOn('hv2', 4)];
     const vanish = edit(JOURNAL, (text) => text.replace(/\{"seq":6,.*/, 'x'.repeat(40)));
     assert.deepEqual(await awaitedAfter(t, [records], vanish), ['hv1 hook', 'hv2 hook', 'kvm']);
+  });
+
+  it('a damaged record does not bring a deleted agent back', async (t) => {
+    const records = [...BEFORE, { ...joined('hv2', 'agent'), status: 'heard' }, startedOn('hv1', 5)];
+    assert.deepEqual(await awaitedAfter(t, [records], garble(JOURNAL, 6)), ['hv1 hook', 'kvm']);
   });
 
   it("a damaged record neither brings a retired host back, nor makes an agent's host wait for a hook", async (t) => {

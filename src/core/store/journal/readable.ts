@@ -11,7 +11,7 @@ export interface Unreadable {
 /** Quotes are escaped inside JSON strings, so this occurs only at the beginning of a record. */
 const BEGINNING = /(?=\{"seq":\d{1,15},"event":)/;
 const GUESSED_FIELDS: readonly string[] =
-  'type network ip end_ip range cidr vm_id host lifetime name program realm'.split(' ');
+  'type network ip end_ip range cidr vm_id host lifetime name program realm status'.split(' ');
 const SEAL = /"g":\d+,"crc":"[0-9a-f]{8}"\}/;
 
 /**
