@@ -22,7 +22,7 @@ export class RouteGroups {
   routes(): Middleware {
     const groups = new Map([...this.#routers].map(([group, router]) => [group, router.routes()]));
     return (ctx, next): unknown => {
-      const { path } = ctx.request;
+      const { path } = ctx;
       const dispatch = groups.get(path) ?? groups.get(groupOf(path));
       return dispatch ? dispatch(ctx, next) : next();
     };
