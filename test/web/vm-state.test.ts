@@ -6,7 +6,12 @@ import { vmStateOf } from '../../src/web/vms/state.ts';
 
 describe('the state of a VM in the list', () => {
   it('the state in the console\'s VM list names a VM\'s most serious problem, or is "Seen" or "Allocated" if the VM has no problem', () => {
-    const hosts = ['online', 'offline', 'dead'].map((status) => ({ name: status, status, networks: [{ id: 'lan' }] }));
+    const hosts = ['online', 'offline', 'dead'].map((status) => ({
+      name: status,
+      status,
+      networks: [{ id: 'lan' }],
+      missing_vms: [],
+    }));
     const nic = { mac: '52:54:00:00:00:01', addresses: [{ network_id: 'lan' }] };
     const vm = { host: 'online', migrating_to: null, nics: [nic], seen_at: '2026-01-31T12:00:00Z' };
     for (const [change, expected] of [
