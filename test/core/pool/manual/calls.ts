@@ -21,6 +21,7 @@ const CNI_STICKY_SECONDS = 3600;
 export interface Request extends Want {
   /** Set for an import, whose rows never mean a NIC with another name. */
   readonly isLiteral?: boolean;
+  readonly takesOver?: boolean;
   readonly ttl?: number;
   readonly claim?: boolean;
   readonly host?: string;
@@ -69,7 +70,8 @@ export function allocate(model: Model, request: Request): Allocation {
   if (fixed && fixed !== (request.mac ?? fixed)) throw new Refusal('address_reserved');
   if (ttl) allocation.expiresAt = model.now + ttl;
   allocation.missingSince = undefined;
-  if (existing && request.host && request.host !== existing.host) takeAlong(model, existing);
+  const hasMoved = existing ? request.host !== existing.host : request.takesOver;
+  if (request.host && hasMoved) takeAlong(model, allocation);
   return allocation;
 }
 

@@ -57,7 +57,7 @@ const shortCall: StepMaker = (dice) => {
     route: 'POST ip/allocate',
     // The model knows nothing of starts, so none may be refused.
     body: { ...request, nic: undefined, ip: wish, take_over: request.host ? true : undefined },
-    predict: (model) => wishFor(model, { ...request, wish }),
+    predict: (model) => wishFor(model, { ...request, wish, takesOver: true }),
     read: ({ ip, warnings }) => (/ip was ignored/.test(warnings) ? [ip, 'warning'] : [ip]),
   };
 };
