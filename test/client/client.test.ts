@@ -53,13 +53,10 @@ describe('client.networks', () => {
     const { value, etag } = await client.networks.getTagged('small');
     assert.equal(value.id, added.id);
     const { networks } = client;
-    for (const change of [
-      networks.update('small', { description: 'x' }, { ifMatch: reservation.etag }),
-      networks.unreserve('small', id, { ifMatch: etag }),
-      networks.remove('small', { ifMatch: reservation.etag }),
-    ]) {
-      assert.equal((await refusal(change)).code, 'precondition_failed');
-    }
+    const stale = { code: 'precondition_failed' };
+    await assert.rejects(networks.update('small', { description: 'x' }, { ifMatch: reservation.etag }), stale);
+    await assert.rejects(networks.unreserve('small', id, { ifMatch: etag }), stale);
+    await assert.rejects(networks.remove('small', { ifMatch: reservation.etag }), stale);
     await networks.unreserve('small', id, { ifMatch: reservation.etag });
     await networks.remove('small', { ifMatch: etag });
     assert.equal((await refusal(client.networks.get('small'))).status, 404);
