@@ -16,6 +16,7 @@ import {
   provesLoss,
   reportersOfNote,
 } from '../roster/note.ts';
+import { isTokenRealm } from '../roster/realm.ts';
 import { isRosterEvent } from '../roster/reducer.ts';
 import {
   holdsAddresses,
@@ -222,7 +223,10 @@ function notedIn(scope: Scope, note: HostNote) {
   if (realm === SITE_REALM) return reportersOfNote(note);
 
   const networks = scope.networks && [...scope.networks];
-  return reportersOfNote(note).flatMap((each) => (each.realm === realm ? { ...each, networks } : []));
+  // An agent belongs to a tenant or to the site, never to a token.
+  return reportersOfNote(note)
+    .filter((each) => each.realm === realm && !(each.program === 'agent' && isTokenRealm(realm)))
+    .map((each) => ({ ...each, networks }));
 }
 
 function byNewest(a: HostNote, b: HostNote): number {

@@ -30,6 +30,7 @@ import type { DomainEvent } from '../store/reducers.ts';
 
 /** The agents that have yet to register their VMs. They are part of the same wait, but have their own state. */
 export interface AwaitedAgents {
+  namesIn(network: string): readonly string[];
   /** @param network the ID of a network; undefined for all */
   reasonsIn(network: string | undefined): WaitReasons;
   /** Returns the events that begin the wait for the agents that hold up no other networks than these. */
@@ -138,6 +139,15 @@ export class HostWait {
     throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
       hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_DETAILS),
     });
+  }
+
+  /** Returns the names of the agents that a network awaits. Those that only a note names are included. */
+  agentsAwaitedIn(network: Network): string[] {
+    const { roster, agents } = this.site;
+    const noted = roster.awaited.filter(
+      (each) => each.program === 'agent' && !agents.all.has(each.name) && this.#holdsUp(each, network),
+    );
+    return [...new Set([...this.#agents.namesIn(network.id), ...noted.map(({ name }) => name)])];
   }
 
   /** Returns the events that await a tenant's agents. An agent that also serves other networks can prove the loss by itself. */

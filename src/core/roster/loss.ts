@@ -56,8 +56,13 @@ export function decideMoreAwaited(
   noted: readonly Omit<HostReporter, 'status'>[],
   origin: RosterOrigin,
 ): ReporterSet[] {
+  const { roster } = site;
+  // An agent's name is unique on the site, whereas its realm follows its networks, and may have changed since the note.
+  const isHeardAgent = ({ name, program }: NotedReporter) =>
+    program === 'agent' && roster.allOfHost(name).some((each) => each.program === program && each.status === 'heard');
+
   return withStored(site, noted)
-    .filter((each) => (site.roster.find(each)?.status ?? 'idle') === 'idle')
+    .filter((each) => (roster.find(each)?.status ?? 'idle') === 'idle' && !isHeardAgent(each))
     .map((each) => reporterEvent(each, 'awaited', origin));
 }
 

@@ -9,6 +9,7 @@ import type { HostTable } from '../host-state/table.ts';
 
 export function awaitedAgentsOf(hosts: HostTable): AwaitedAgents {
   return {
+    namesIn: (network) => hosts.namesAwaitedIn(network),
     reasonsIn: (network) =>
       reasonsOf(hosts, network === undefined ? hosts.namesAwaited : hosts.namesAwaitedIn(network)),
     decideLoss: (includes, at) =>
@@ -33,12 +34,8 @@ export function awaitedError(hosts: HostTable, network: string): PoolError {
   });
 }
 
-/** The error for the start of a VM in such a network. @param awaited the hosts to name, if only some of the awaited ones matter */
-export function awaitedStartError(
-  hosts: HostTable,
-  network: string,
-  awaited = hosts.namesAwaitedIn(network),
-): PoolError {
+/** The error for the start of a VM in such a network. @param awaited the hosts on which the VM may be running */
+export function awaitedStartError(hosts: HostTable, network: string, awaited: readonly string[]): PoolError {
   const names = awaited.toSorted();
   const reasons = reasonsOf(hosts, names);
   const problem = `${LOSS}. It has not heard from ${describeAwaited(reasons.awaited)} since, so this VM may be running there`;
@@ -47,7 +44,7 @@ export function awaitedStartError(
 
 function reasonsOf(hosts: HostTable, names: readonly string[]): WaitReasons {
   // The roster may await an agent that the data lacks. That host most likely has the same hypervisor as the others.
-  const examples = names.length > 0 ? names : [...hosts.all.keys().take(1)];
+  const examples = names.some((name) => hosts.all.has(name)) ? names : [...hosts.all.keys().take(1)];
   return agentWaitOf(
     names,
     examples.flatMap((name) => hosts.all.get(name)?.report.settings ?? []),

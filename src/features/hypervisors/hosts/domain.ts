@@ -86,7 +86,7 @@ export function domainOf(
     const named = networks.map((text) => visibility.resolveNetwork(scope, text, vrf));
     return { ...nic, vrf, networks, resolved: local.served.withSuccessors(named) };
   });
-  const isRestored = request.reason === 'recover' && local.awaitedFor(request.vmId) === 'this_host';
+  const isRestored = request.reason === 'recover' && local.mustRegister(request.vmId);
   return { id: request.vmId, local, nics, listsAllNics: request.reason === 'start', force: request.force, isRestored };
 }
 

@@ -36,10 +36,10 @@ export function declarationFor(
   if (unserved) throw notForDhcpError(unserved);
   const isClaim = request.runningFor !== undefined;
   const isCertainToRun = reason === 'recover' || request.force || isClaim;
-  if (!isCertainToRun) refuseAwaited(options.hosts, domain);
+  if (!isCertainToRun) refuseAwaited(options, domain);
   if (reason === 'link') return declarationOfLink(domain, vmOf(options, scope, domain));
   const situation = situationOf(options, scope, domain, request);
-  if (isClaim) refuseAwaitedClaim(options.hosts, domain, situation);
+  if (isClaim) refuseAwaitedClaim(options, domain, situation);
   const terms = TERMS_BY_REASON[reason](options, scope, situation);
   const replace = followsConfiguration(options, situation) || undefined;
   const declaration = {

@@ -69,17 +69,16 @@ export class LocalVms {
     this.#tenants = new Set(networks.map((network) => options.realms.tenantOf(network)));
   }
 
-  get awaited(): Awaited | undefined {
-    const { hosts } = this.#options;
-    if (hosts.mustRegister(this.name)) return 'this_host';
-    return hosts.awaitsAnyIn(this.served.all) ? 'other_hosts' : undefined;
+  /** The served networks that await an agent. */
+  get waitingNetworks(): Network[] {
+    return this.served.all.filter((network) => this.#options.hostWait.agentsAwaitedIn(network).length > 0);
   }
 
-  /** Like {@link awaited}, for one VM. A VM that is involved in a dispute keeps waiting even after all hosts have reported. */
-  awaitedFor(vmId: string): Awaited | undefined {
+  /** Whether this host has yet to register a VM again. That includes a VM in one of its disputes, even after it has reported. */
+  mustRegister(vmId: string): boolean {
     const { hosts } = this.#options;
-    if (hosts.all.get(this.name)?.report.disputed?.some(({ vm_id }) => isSameVm(vm_id, vmId))) return 'this_host';
-    return this.awaited ?? (findDisputeOf(hosts, this.served.all, vmId) && 'other_hosts');
+    const disputed = hosts.all.get(this.name)?.report.disputed ?? [];
+    return hosts.mustRegister(this.name) || disputed.some(({ vm_id }) => isSameVm(vm_id, vmId));
   }
 
   /**
@@ -126,7 +125,7 @@ export class LocalVms {
       dhcp: dhcp.sort(byPrecedence),
       held,
       epoch: this.#epochAmong(vmId, all, allocations),
-      awaited: this.awaitedFor(vmId),
+      awaited: this.#awaitedFor(vmId, allocations),
       filter: isFiltered ? permissionsOf(hosts, this, vmId, all) : undefined,
       isExempt: allocations.length > 0 && exemptIdsOf(hosts, vmId, all).length > 0,
     };
@@ -134,6 +133,22 @@ export class LocalVms {
 
   held(): HeldAddress[] {
     return this.guarded.flatMap((network) => heldFor(this.name, network));
+  }
+
+  /**
+   * A tenant can begin a wait in its own networks, and a wait turns off a VM's port filter. So only the networks of the VM's tenant count.
+   *
+   * @param allocations those of the VM on this host. Without any, its tenant is unknown.
+   */
+  #awaitedFor(vmId: string, allocations: readonly LocatedAllocation[]): Awaited | undefined {
+    if (this.mustRegister(vmId)) return 'this_host';
+
+    const { hosts, realms } = this.#options;
+    const isOfItsTenant = (waiting: Network) =>
+      allocations.length === 0 ||
+      allocations.some(({ network }) => realms.tenantOf(network) === realms.tenantOf(waiting));
+    const isWaiting = this.waitingNetworks.some(isOfItsTenant) || findDisputeOf(hosts, this.served.all, vmId);
+    return isWaiting ? 'other_hosts' : undefined;
   }
 
   /** See {@link allocationsOf}. @param all the allocations of the VM, on any host */

@@ -49,7 +49,7 @@ export function decideLostHolds(
   addresses: readonly RequestedAddress[],
   origin: Origin,
 ): PoolEvent[] {
-  if (addresses.length > 0 && local.awaitedFor(vmId) !== 'this_host') {
+  if (addresses.length > 0 && !local.mustRegister(vmId)) {
     const text = `Nothing was changed: a host can add holds only until it has registered its VMs after a restore, and ${local.name} is not awaited`;
     throw new PoolError('stale_request', text, { field: 'hold', host: local.name });
   }

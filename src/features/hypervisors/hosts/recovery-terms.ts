@@ -22,7 +22,7 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
   const [holder] = holders;
-  const restoredAt = local.awaitedFor(vmId) === 'this_host' ? hosts.all.get(local.name)?.report.restored_at : undefined;
+  const restoredAt = local.mustRegister(vmId) ? hosts.all.get(local.name)?.report.restored_at : undefined;
   const isRepair = restoredAt !== undefined;
 
   const lead = sent === undefined ? 0 : sent - stored;

@@ -63,7 +63,7 @@ function inNextEpoch(
  * Refuses a start while a host has yet to register its VMs after a restore, because that host may be running any VM, whatever the backup
  * says. Once the host has reported, only the VMs in its disputes are refused.
  */
-export function refuseAwaited(hosts: HostTable, { id, local, nics }: ReportedDomain): void {
+export function refuseAwaited({ hosts, hostWait }: HostOptions, { id, local, nics }: ReportedDomain): void {
   const { name, served } = local;
   const dispute = findDisputeOf(
     hosts,
@@ -76,8 +76,10 @@ export function refuseAwaited(hosts: HostTable, { id, local, nics }: ReportedDom
     const text = `${LOSS}. The agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
     throw new PoolError('agents_pending', text, { host: name });
   }
-  const network = networksOfNics(nics).find((each) => hosts.awaitsAnyIn([each]));
-  if (network) throw markedIfTaken(awaitedStartError(hosts, network.id), local.get(id));
+  for (const network of networksOfNics(nics)) {
+    const awaited = hostWait.agentsAwaitedIn(network);
+    if (awaited.length > 0) throw markedIfTaken(awaitedStartError(hosts, network.id, awaited), local.get(id));
+  }
 }
 
 /**
@@ -95,7 +97,7 @@ function markedIfTaken(error: PoolError, { vm, held, awaited }: VmOnHost): PoolE
  * backup.
  */
 export function refuseAwaitedClaim(
-  hosts: HostTable,
+  { hosts, hostWait }: HostOptions,
   { id, local, nics }: ReportedDomain,
   { holders }: VmSituation,
 ): void {
@@ -103,7 +105,7 @@ export function refuseAwaitedClaim(
   const dispute = findDisputeOf(hosts, local.served.all, id, macs, local.name);
   if (dispute) throw disputedStartError(dispute);
   for (const network of networksOfNics(nics)) {
-    const others = hosts.namesAwaitedIn(network.id).filter((host) => host !== local.name && !holders.includes(host));
+    const others = hostWait.agentsAwaitedIn(network).filter((host) => host !== local.name && !holders.includes(host));
     if (others.length > 0) throw awaitedStartError(hosts, network.id, others);
   }
 }

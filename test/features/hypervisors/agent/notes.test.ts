@@ -150,6 +150,31 @@ describe('a service that starts on an old copy of its data', () => {
     await hv5.start();
     assert.equal(await hv5.boot(5), '10.8.0.1');
   });
+
+  it("a tenant's wait leaves the other VMs of a shared host alone, so that their port filter stays on", async (t) => {
+    const { site, url, startOn } = await open(t);
+    const { admin, addTenant, hostOf } = await withTenants(t, url);
+    await addTenant('acme');
+    await admin.hosts.report('shared', { bindings: [{ networks: ['lan'] }, { vrf: 'acme', networks: ['acme'] }] });
+    for (const [vm, network] of [
+      ['vm7', 'lan'],
+      ['vm8', 'acme'],
+    ]) {
+      await admin.allocations.create({ network, vm_id: vm, host: 'shared' });
+    }
+    const hv3 = await hostOf('hv3', 'acme');
+    const hv4 = await hostOf('hv4', 'acme');
+    const copy = [...site.events];
+    await hv4.boot(4);
+    await hv3.agent.reporter.report();
+    await Promise.all([hv3.stop(), hv4.stop()]);
+
+    await startOn(copy);
+    await hv3.start();
+    await eventually(() => assert.deepEqual(site.awaited, ['hv4']));
+    const awaitedFor = async (vm: string) => (await admin.hosts.getVm('shared', vm)).awaited;
+    assert.deepEqual([await awaitedFor('vm7'), await awaitedFor('vm8')], [undefined, 'other_hosts']);
+  });
 });
 
 describe('an agent that only a note names', () => {
@@ -178,6 +203,48 @@ describe('an agent that only a note names', () => {
     await hv3.start();
     await waitEnds();
     assert.deepEqual([await hv1.boot(1), losses()], ['10.9.0.3', 1]);
+  });
+
+  it('keeps a VM that has moved to its host from starting a second time on the former host', async (t) => {
+    const { site, hostOf, hv1, hv2, startOn } = await open(t);
+    assert.equal(await hv1.boot(1), '10.9.0.2');
+    await hv1.agent.vms.stopped('vm1');
+    const copy = [...site.events];
+    const hv3 = await hostOf('hv3').start();
+    await hv3.agent.starts.start(hv3.vm(1), { force: true });
+    await hv1.caughtUp();
+    await hv3.stop();
+    await Promise.all([hv1.agent.reporter.report(), hv2.agent.reporter.report()]);
+
+    await startOn(copy);
+    await Promise.all([hv1.start(), hv2.start()]);
+    await eventually(() => assert.deepEqual(site.awaited, ['hv3']));
+    await hv1.caughtUp();
+    assert.deepEqual(hv1.lines('dhcp'), []);
+    await assert.rejects(hv1.boot(1), {
+      code: 'agents_pending',
+      message: /hv3 \(agent\) since, so this VM may be running there/,
+    });
+  });
+
+  it('no longer holds up the VMs of the other agents once it is resumed', async (t) => {
+    const { site, hostOf, hv1, hv2, startOn } = await open(t);
+    await hv1.boot(1);
+    const copy = [...site.events];
+    const hv3 = await hostOf('hv3').start();
+    await hv3.boot(3);
+    await hv3.stop();
+    await hv1.agent.reporter.report();
+    const awaited = () => hv1.agent.records.find('vm1').view.awaited;
+
+    await startOn(copy);
+    await Promise.all([hv1.start(), hv2.start()]);
+    await eventually(() => assert.deepEqual(site.awaited, ['hv3']));
+    await hv1.caughtUp();
+    await eventually(() => assert.equal(awaited(), 'other_hosts'));
+
+    await site.app.hostWait.resume(ADMIN, 'hv3');
+    await eventually(() => assert.equal(awaited(), undefined));
   });
 
   it('is awaited after a lost volume', async (t) => {
@@ -246,6 +313,21 @@ describe('an agent that only a note names', () => {
       assert.deepEqual(site.awaited, []);
     });
   }
+
+  it('is not awaited again once it is deleted, although a late note names it with another tenant', async (t) => {
+    const { site, url, hv3, lateNote, waitEnds } = await withoutHv3(t);
+    await ENDINGS.deleted(new Client({ server: url, fetch: nodeFetch() }), hv3, waitEnds);
+    await site.app.hostNotes.judge(ADMIN, 'hv1', [parseNote(lateNote.replace('hv3:agent', '$&:tenant%3Aacme'))]);
+    assert.deepEqual(site.awaited, []);
+  });
+
+  it('is ignored in the note of a token that is limited to some networks, because no agent has that realm', async (t) => {
+    const { site, lateNote } = await withoutHv3(t);
+    const note = parseNote(lateNote.replace(/\.\w+(~\d+~~).*/, '.lost$1hv8:agent:token%3Aci,hv9:hook:token%3Aci'));
+    const networks = new Set(site.app.hostWait.site.agents.networksOf('hv1'));
+    await site.app.hostNotes.judge({ ...ADMIN, actor: 'ci', networks }, 'hv9', [note]);
+    assert.deepEqual(site.awaited, ['hv3', 'hv9']);
+  });
 
   it("is awaited after a hook's note, and does not end the wait for the hook on its host", async (t) => {
     const { site, url, hv1, hv2, startOn } = await open(t);

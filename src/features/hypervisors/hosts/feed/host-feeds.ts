@@ -6,6 +6,8 @@ import type { PoolEvent } from '../../../../core/pool/events/events.ts';
 import { heldForOf } from '../../../../core/pool/reservation/hold.ts';
 import { guestIdOf } from '../../../../core/pool/owner/link.ts';
 import { isPoolEvent } from '../../../../core/pool/reducer.ts';
+import { isTenantEvent } from '../../../../core/access/tenant-table.ts';
+import { isRosterEvent } from '../../../../core/roster/reducer.ts';
 import type { DomainEvent } from '../../../../core/store/reducers.ts';
 import { isExemptionEvent } from '../../host-state/filter.ts';
 import type { HostEvent } from '../../host-state/events.ts';
@@ -164,6 +166,10 @@ export class HostFeeds {
       const { network = '' }: DomainEvent = event;
       if (this.#hasNewRanges(network)) yield* this.#endOutdated((premises) => premises.filters(network));
       yield ROUTE;
+    }
+    // The roster awaits the agents that only notes name, in the networks of their tenants.
+    if (events.some((event) => isRosterEvent(event) || isTenantEvent(event))) {
+      yield* this.#endOutdated((premises) => premises.hasWaitChanged);
     }
     if (events.some((event) => event.type === 'guests_reported' || event.type === 'host_declared_dead')) {
       for (const id of this.#withNewIdle()) yield* this.#endOutdated((premises) => premises.filtersBesideRouter(id));

@@ -17,7 +17,7 @@ export class Premises {
   readonly #scope: Scope;
   readonly #local: LocalVms;
   readonly #networks: readonly string[];
-  readonly #awaited: LocalVms['awaited'];
+  readonly #wait: string;
   readonly #disputes: string;
 
   constructor(options: HostOptions, scope: Scope, host: Host, local: LocalVms) {
@@ -25,13 +25,18 @@ export class Premises {
     this.#scope = scope;
     this.#local = local;
     this.#networks = host.report.networks;
-    this.#awaited = local.awaited;
+    this.#wait = this.#currentWait();
     this.#disputes = this.#currentDisputes(new Map());
   }
 
   /** Whether a served network has been deleted, split, merged, or moved. */
   get hasLostNetwork(): boolean {
     return this.#local.served.all.some((network) => this.#options.visibility.find(this.#scope, network.id) !== network);
+  }
+
+  /** Whether a wait for agents has begun or ended, for this host or in one of its networks. */
+  get hasWaitChanged(): boolean {
+    return this.#currentWait() !== this.#wait;
   }
 
   /** Whether the host's port filter guards a network. */
@@ -46,7 +51,7 @@ export class Premises {
 
   /** @param described the disputes of each network as text, which all feeds share for one event */
   areInvalidatedByHost(event: HostEvent, described: Map<Network, string>): boolean {
-    if (this.#local.awaited !== this.#awaited) return true;
+    if (this.hasWaitChanged) return true;
     if (this.#currentDisputes(described) !== this.#disputes) return true;
     if (event.name !== this.#local.name) return false;
     return event.type !== 'host_reported' || String(event.networks) !== String(this.#networks);
@@ -58,6 +63,11 @@ export class Premises {
       const network = this.#options.visibility.find(this.#scope, id);
       return this.#networks.includes(id) || (network !== undefined && isForDhcp(network));
     });
+  }
+
+  #currentWait(): string {
+    if (this.#options.hosts.mustRegister(this.#local.name)) return 'this_host';
+    return this.#local.waitingNetworks.map(({ id }) => id).join();
   }
 
   #currentDisputes(described: Map<Network, string>): string {
