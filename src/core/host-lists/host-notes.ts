@@ -1,5 +1,6 @@
 // Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
 import { PoolError } from '../../base/errors.ts';
+import { NAMES_LENGTH } from '../../base/short-notes.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
@@ -39,12 +40,16 @@ export interface HostNotesOptions {
   readonly log?: ListLog | undefined;
 }
 
+interface NoteOptions {
+  /** Those that have started guests with the host's folder. */
+  readonly programs?: readonly GuestProgram[];
+  /** An agent's note must fit in a header. */
+  readonly isForAgent?: boolean;
+}
+
 const SELF: Scope = { actor: 'ippool', requestId: 'run' };
 /** An offer has a note in each response, and each may cost a commit. The newest ones know the most. */
 const MAX_JUDGED = 20;
-/** An agent's note travels in a header, so its names have a limit, in characters. Three agents with the longest names fit. */
-const MAX_AGENTS_LENGTH = 800;
-const MAX_SCRIPTS_LENGTH = 500;
 
 /** The reporters that a loss must await. The two kinds are chosen separately, so that neither crowds out the other. */
 interface Candidates {
@@ -102,18 +107,12 @@ export class HostNotes {
     }
   }
 
-  /** As {@link write}, for an agent. The note fits in a header. */
-  writeShort(scope: Scope, host: string): string | undefined {
+  /** Returns the note that a host should keep from now on. */
+  write(scope: Scope, host: string, { programs = [], isForAgent = false }: NoteOptions = {}): string | undefined {
     if (!this.#hasBegun) return undefined;
     const realm = realmOf(scope);
-    return formatNote(this.#options.wait.site.roster, realm, [], this.#reportersFor(realm, host, MAX_SCRIPTS_LENGTH));
-  }
-
-  /** Returns the note that a host should keep from now on. @param programs those that have started guests with its folder */
-  write(scope: Scope, host: string, programs: readonly GuestProgram[]): string | undefined {
-    if (!this.#hasBegun) return undefined;
-    const realm = realmOf(scope);
-    return formatNote(this.#options.wait.site.roster, realm, programs, this.#reportersFor(realm, host));
+    const reporters = this.#reportersFor(realm, host, isForAgent ? NAMES_LENGTH.scripts : Infinity);
+    return formatNote(this.#options.wait.site.roster, realm, programs, reporters);
   }
 
   /** Whether a note proves a loss that is not fully recorded yet. */
@@ -176,7 +175,7 @@ export class HostNotes {
     return [...others.filter((event) => !isRosterEvent(event)), ...own];
   }
 
-  #reportersFor(realm: string, host: string, maxScriptsLength = Infinity): string {
+  #reportersFor(realm: string, host: string, maxScriptsLength: number): string {
     const { site } = this.#options.wait;
     const key = `${site.roster.version} ${site.agents.servingRevision} ${Math.floor(site.pool.time / HOUR_MS)}`;
     if (key !== this.#cache.key) this.#cache = { key, byRealm: new Map(), byHost: new Map() };
@@ -186,7 +185,7 @@ export class HostNotes {
       const { scripts, agents } = byRealm.getOrInsertComputed(realm, () => this.#toAwait(realm));
       const lists = [
         encodeReporters(scripts, host, maxScriptsLength),
-        encodeReporters(agents, host, MAX_AGENTS_LENGTH),
+        encodeReporters(agents, host, NAMES_LENGTH.agents),
       ];
       return lists.filter((list) => list !== '').join();
     });

@@ -116,7 +116,7 @@ export class HostVisits {
 
         // A note would make a folder that lacks responses look complete to the next call.
         const mayKeepNote = note !== undefined || obstacle === undefined;
-        return mayKeepNote ? this.#notes.write(scope, host, started) : undefined;
+        return mayKeepNote ? this.#notes.write(scope, host, { programs: started }) : undefined;
       },
     };
     return visit;
@@ -152,7 +152,7 @@ export class HostVisits {
   /** Returns the note for a response that a host's program may save and send back, if that host reports. */
   noteFor(scope: Scope, host: string): string | undefined {
     const isReporter = this.#wait.site.roster.find(keyOf(scope, host, 'hook')) !== undefined;
-    return isReporter ? this.#notes.write(scope, host, []) : undefined;
+    return isReporter ? this.#notes.write(scope, host) : undefined;
   }
 
   /** Returns when the loss was noticed, if the sender of a list has yet to be heard since then. */

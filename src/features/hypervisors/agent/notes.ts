@@ -1,12 +1,10 @@
 import { Mutex } from 'async-mutex';
+import { MAX_NOTE_LENGTH, MAX_NOTES_LENGTH, withoutNames } from '../../../base/short-notes.ts';
 import type { NoteKeeper } from '../../../client/hosts.ts';
 import type { AgentFolder } from './state-folder.ts';
 
 const MAX_NOTES = 8;
-/** A note has up to 1,300 characters of host names, which follow its last `~`, and usually about 30 others. */
-const NOTE = /^[!-~]{1,1600}$/;
-/** The limit for all notes together, so that the headers of a request stay below 4 KiB. */
-const MAX_LENGTH = 2048;
+const NOTE = new RegExp(`^[!-~]{1,${MAX_NOTE_LENGTH}}$`);
 
 /**
  * Keeps the service's notes of how far its data had come, with which the agent proves that the data is lost or old.
@@ -56,11 +54,11 @@ export class AgentNotes implements NoteKeeper {
 
 /** If the notes are too long, all but the last lose their host names, for which the service takes those of the last. */
 function usable(notes: readonly string[]): string[] {
-  const fit = (all: readonly string[]) => all.join(' ').length <= MAX_LENGTH;
+  const fit = (all: readonly string[]) => all.join(' ').length <= MAX_NOTES_LENGTH;
   const valid = notes.filter((note) => NOTE.test(note)).slice(-MAX_NOTES);
   if (fit(valid)) return valid;
 
-  const shortened = valid.map((note, index) => (index < valid.length - 1 ? note.replace(/~[^~]*$/, '~') : note));
+  const shortened = valid.map((note, index) => (index < valid.length - 1 ? withoutNames(note) : note));
   while (!fit(shortened)) shortened.shift();
   return shortened;
 }

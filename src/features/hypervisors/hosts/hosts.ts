@@ -107,7 +107,7 @@ export class Hosts {
 
   /** Returns the note that an agent should keep. Call it only after a report or a start has succeeded. */
   noteFor(scope: Scope, host: string): string | undefined {
-    return this.#options.hostNotes.writeShort(scope, host);
+    return this.#options.hostNotes.write(scope, host, { isForAgent: true });
   }
 
   /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */

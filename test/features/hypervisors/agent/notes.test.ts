@@ -357,7 +357,7 @@ describe('an agent that only a note names', () => {
     await hv4.boot(4);
     await hv3.agent.reporter.report();
     assert.deepEqual(namesIn(noteOf(hv3)), ['hv3', 'hv4']);
-    const noteOfSite = site.app.hostNotes.writeShort(ADMIN, 'hv1');
+    const noteOfSite = site.app.hostNotes.write(ADMIN, 'hv1', { isForAgent: true });
     await Promise.all([hv3.stop(), hv4.stop(), hv5.stop()]);
 
     await startOn(copy);
@@ -404,7 +404,7 @@ describe("the names in an agent's note", () => {
     const names = Array.from({ length: 30 }, (_, index) => `${index}`.padEnd(253, `.${'x'.repeat(50)}`));
     for (const name of names) await hosts.report(name, { bindings: [{ networks: ['lan'] }] });
     for (const name of names.slice(0, 5)) await site.call(`h${name.slice(0, 240)}`, `vm${name[0]}`);
-    const noteFor = (name: string) => site.app.hostNotes.writeShort(ADMIN, name);
+    const noteFor = (name: string) => site.app.hostNotes.write(ADMIN, name, { isForAgent: true });
 
     const reached = new Set(['hv1']);
     for (const name of reached) {
