@@ -4,9 +4,12 @@ import { decideRemoveTenant, decideSetTenant, type TenantChange } from './access
 import type { AccessEvent, AccessOrigin, TenantSet } from './access/events.ts';
 import type { Token } from './access/token-table.ts';
 import { PoolError } from '../base/errors.ts';
+import { awaitedHostsOf, firstFew } from '../base/wait-words.ts';
 import { newId } from './engine/id.ts';
 import { peopleOf, type Scope } from './engine/scope/scope.ts';
 import type { Core } from './engine/core.ts';
+import { tenantRealm } from './roster/realm.ts';
+import type { Roster } from './roster/roster.ts';
 
 export type { TenantSet, Token };
 
@@ -16,9 +19,11 @@ export type RequestedToken = Omit<TokenSpec, 'people'>;
 /** The use cases of tokens and tenants. They handle only the digests of secrets, never the secrets themselves. */
 export class Tokens {
   readonly #core: Core;
+  readonly #roster: Roster;
 
-  constructor(core: Core) {
+  constructor(core: Core, roster: Roster) {
     this.#core = core;
+    this.#roster = roster;
   }
 
   async list(scope?: Scope): Promise<Token[]> {
@@ -83,15 +88,33 @@ export class Tokens {
     const { tokens, transactions, visibility } = this.#core;
     await transactions.latest();
     const networks = names && names.map((name) => visibility.resolveNetwork(scope, name).id);
-    const [event] = await this.#change(scope, (origin) => decideSetTenant(tokens, { ...spec, networks }, origin));
+    const [event] = await this.#change(scope, (origin) => {
+      const events = decideSetTenant(tokens, { ...spec, networks }, origin);
+      if (events.some((each) => takesAway(tokens.tenants.find(spec.name), each))) this.#refuseAwaited(spec.name);
+      return events;
+    });
     const tenant = event?.type === 'tenant_set' ? event : tokens.tenants.find(spec.name);
     if (!tenant) throw new PoolError('conflict', `The tenant ${spec.name} was deleted by a concurrent request`);
     return tenant;
   }
 
-  /** @throws PoolError `tenant_not_found`, `tenant_conflict` while it has tokens */
+  /** @throws PoolError `tenant_not_found`, `tenant_conflict` while it has tokens or awaited hosts */
   async removeTenant(scope: Scope, name: string): Promise<void> {
-    await this.#change(scope, (origin) => decideRemoveTenant(this.#core.tokens, name, origin));
+    await this.#change(scope, (origin) => {
+      const events = decideRemoveTenant(this.#core.tokens, name, origin);
+      this.#refuseAwaited(name);
+      return events;
+    });
+  }
+
+  /** An awaited host of a tenant holds up that tenant's networks, so a network that leaves the tenant would lose this protection. */
+  #refuseAwaited(tenant: string): void {
+    const hosts = awaitedHostsOf(this.#roster.awaited.filter(({ realm }) => realm === tenantRealm(tenant)));
+    if (hosts.length === 0) return;
+    const text =
+      `The tenant ${tenant} must keep its networks while ippool waits for ${firstFew(hosts)} after a loss of data. ` +
+      'Wait until ippool status no longer says so, or run ippool resume HOST if a host and its guests are off';
+    throw new PoolError('tenant_conflict', text, { tenant });
   }
 
   /**
@@ -116,4 +139,11 @@ export class Tokens {
     if (!token) throw new PoolError('conflict', `The token ${name} was revoked by a concurrent request`);
     return token;
   }
+}
+
+/** Whether a change takes a VRF or a network from a tenant. */
+function takesAway(before: TenantSet | undefined, after: TenantSet): boolean {
+  return (['vrfs', 'networks'] as const).some((kind) =>
+    before?.[kind].some(([id]) => !after[kind].some(([kept]) => kept === id)),
+  );
 }
