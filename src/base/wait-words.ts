@@ -32,6 +32,9 @@ const OFFERS = [
 const RESTORE_TOKEN = 'create it again with ippool token create HOST --role allocator --own --from-file FILE';
 const RECORD = 'ippool allocate --vm VM --ip ADDRESS';
 
+/** The most hosts that an error lists in its details. */
+export const MAX_LISTED_HOSTS = 20;
+
 export const LOSS = 'ippool has lost data, or was restored';
 export const ANONYMOUS_WAIT =
   'ippool may have lost data, and gives out no new address until its hosts have reported. Try again later, or ask an operator';

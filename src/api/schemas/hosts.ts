@@ -458,7 +458,8 @@ export const HostVm = Type.Object({
   ),
   awaited: Type.Optional(
     Type.Enum(['this_host', 'other_hosts'], {
-      description: "after a restore, which agents of this host's networks have yet to register their VMs",
+      description:
+        "after a restore, which agents have yet to register their VMs. Only the networks of the VM's tenant count",
     }),
   ),
   kept_all_addresses: Type.Optional(

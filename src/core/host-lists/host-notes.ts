@@ -1,6 +1,6 @@
 // Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
 import { PoolError } from '../../base/errors.ts';
-import { NAMES_LENGTH } from '../../base/short-notes.ts';
+import { MAX_NAMES_LENGTH } from '../../base/short-notes.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
@@ -43,8 +43,8 @@ export interface HostNotesOptions {
 interface NoteOptions {
   /** Those that have started guests with the host's folder. */
   readonly programs?: readonly GuestProgram[];
-  /** An agent's note must fit in a header. */
-  readonly isForAgent?: boolean;
+  /** The room for the names of hosts with scripts, in characters. A script's own note has no such limit. */
+  readonly maxScriptsLength?: number;
 }
 
 const SELF: Scope = { actor: 'ippool', requestId: 'run' };
@@ -108,10 +108,14 @@ export class HostNotes {
   }
 
   /** Returns the note that a host should keep from now on. */
-  write(scope: Scope, host: string, { programs = [], isForAgent = false }: NoteOptions = {}): string | undefined {
+  write(
+    scope: Scope,
+    host: string,
+    { programs = [], maxScriptsLength = Infinity }: NoteOptions = {},
+  ): string | undefined {
     if (!this.#hasBegun) return undefined;
     const realm = realmOf(scope);
-    const reporters = this.#reportersFor(realm, host, isForAgent ? NAMES_LENGTH.scripts : Infinity);
+    const reporters = this.#reportersFor(realm, host, maxScriptsLength);
     return formatNote(this.#options.wait.site.roster, realm, programs, reporters);
   }
 
@@ -185,7 +189,7 @@ export class HostNotes {
       const { scripts, agents } = byRealm.getOrInsertComputed(realm, () => this.#toAwait(realm));
       const lists = [
         encodeReporters(scripts, host, maxScriptsLength),
-        encodeReporters(agents, host, NAMES_LENGTH.agents),
+        encodeReporters(agents, host, MAX_NAMES_LENGTH.agents),
       ];
       return lists.filter((list) => list !== '').join();
     });

@@ -6,6 +6,8 @@ import { PoolError } from '../../base/errors.ts';
 import {
   ANONYMOUS_WAIT,
   awaitedHostsOf,
+  type AwaitedProgram,
+  MAX_LISTED_HOSTS,
   UNRECORDED_LOSS,
   waitProblemOf,
   type WaitReasons,
@@ -30,7 +32,8 @@ import type { DomainEvent } from '../store/reducers.ts';
 
 /** The agents that have yet to register their VMs. They are part of the same wait, but have their own state. */
 export interface AwaitedAgents {
-  namesIn(network: string): readonly string[];
+  /** Whether the network with this ID awaits any of them. */
+  isAnyIn(network: string): boolean;
   /** @param network the ID of a network; undefined for all */
   reasonsIn(network: string | undefined): WaitReasons;
   /** Returns the events that begin the wait for the agents that hold up no other networks than these. */
@@ -137,17 +140,22 @@ export class HostWait {
     if (reasons.networks.length === 0 && isLeftToAgents) return;
     if (scope && !seesHosts(scope)) throw new PoolError('agents_pending', ANONYMOUS_WAIT);
     throw new PoolError('agents_pending', `${waitProblemOf(reasons)}. ${waitRemedyOf(reasons)}`, {
-      hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_DETAILS),
+      hosts: awaitedHostsOf(reasons.awaited).slice(0, MAX_LISTED_HOSTS),
     });
   }
 
-  /** Returns the names of the agents that a network awaits. Those that only a note names are included. */
-  agentsAwaitedIn(network: Network): string[] {
-    const { roster, agents } = this.site;
-    const noted = roster.awaited.filter(
-      (each) => each.program === 'agent' && !agents.all.has(each.name) && this.#holdsUp(each, network),
-    );
-    return [...new Set([...this.#agents.namesIn(network.id), ...noted.map(({ name }) => name)])];
+  /** Whether a network awaits an agent, including one that only a note names. It is called for each VM in a feed. */
+  awaitsAgentIn(network: Network): boolean {
+    return this.#agents.isAnyIn(network.id) || this.#notedAgentsIn(network).length > 0;
+  }
+
+  /** Returns the agents for which {@link awaitsAgentIn} is true. */
+  agentsAwaitedIn(network: Network): AwaitedProgram[] {
+    return [...this.#agents.reasonsIn(network.id).awaited, ...this.#notedAgentsIn(network).flat()];
+  }
+
+  #notedAgentsIn(network: Network): (readonly HostReporter[])[] {
+    return this.site.roster.awaitedAgents.filter(([first]) => first && this.#holdsUp(first, network));
   }
 
   /** Returns the events that await a tenant's agents. An agent that also serves other networks can prove the loss by itself. */
@@ -279,6 +287,4 @@ export class HostWait {
   }
 }
 
-/** The most hosts that an error lists in its details. */
-const MAX_DETAILS = 20;
 const NONE: readonly string[] = [];

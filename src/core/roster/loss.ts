@@ -58,8 +58,11 @@ export function decideMoreAwaited(
 ): ReporterSet[] {
   const { roster } = site;
   // An agent's name is unique on the site, whereas its realm follows its networks, and may have changed since the note.
-  const isHeardAgent = ({ name, program }: NotedReporter) =>
-    program === 'agent' && roster.allOfHost(name).some((each) => each.program === program && each.status === 'heard');
+  const isHeardAgent = ({ name, program, realm }: NotedReporter) =>
+    program === 'agent' &&
+    roster
+      .allOfHost(name)
+      .some((each) => each.program === program && each.status === 'heard' && each.at > (roster.lostAt(realm) ?? 0));
 
   return withStored(site, noted)
     .filter((each) => (roster.find(each)?.status ?? 'idle') === 'idle' && !isHeardAgent(each))

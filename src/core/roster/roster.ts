@@ -40,6 +40,7 @@ export class Roster {
   #namedHeard: NamedHostsHeard | undefined;
   /** Caches, which every event of the roster clears. */
   #awaited: readonly ReporterSet[] | undefined;
+  #awaitedAgents: readonly (readonly ReporterSet[])[] | undefined;
   #realms: ReadonlySet<string> | undefined;
   #version = 0;
 
@@ -92,6 +93,17 @@ export class Roster {
 
   get awaited(): readonly ReporterSet[] {
     return (this.#awaited ??= this.reporters.filter(({ status }) => status === 'awaited'));
+  }
+
+  /** The awaited agents, in groups that hold up the same networks. There are few groups, however many agents the notes name. */
+  get awaitedAgents(): readonly (readonly ReporterSet[])[] {
+    const groupOf = ({ realm, networks, is_inferred }: ReporterSet) => JSON.stringify([realm, networks, is_inferred]);
+    return (this.#awaitedAgents ??= [
+      ...Map.groupBy(
+        this.awaited.filter(({ program }) => program === 'agent'),
+        groupOf,
+      ).values(),
+    ]);
   }
 
   /** The realms that have a reporter, apart from the site. */
@@ -178,6 +190,7 @@ export class Roster {
   #changed(): void {
     this.#version++;
     this.#awaited = undefined;
+    this.#awaitedAgents = undefined;
     this.#realms = undefined;
   }
 

@@ -1,7 +1,16 @@
 // The agents' part in the wait after a loss; see core/host-lists/host-wait.ts.
 import { agentWaitOf } from '../../../api/wording/reconnect-words.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { describeAwaited, LOSS, waitProblemOf, type WaitReasons, waitRemedyOf } from '../../../base/wait-words.ts';
+import {
+  awaitedHostsOf,
+  type AwaitedProgram,
+  describeAwaited,
+  LOSS,
+  MAX_LISTED_HOSTS,
+  waitProblemOf,
+  type WaitReasons,
+  waitRemedyOf,
+} from '../../../base/wait-words.ts';
 import type { AwaitedAgents } from '../../../core/host-lists/host-wait.ts';
 import type { HostResumed } from '../host-state/events.ts';
 import { decideAwaited } from '../host-state/reducer.ts';
@@ -9,7 +18,7 @@ import type { HostTable } from '../host-state/table.ts';
 
 export function awaitedAgentsOf(hosts: HostTable): AwaitedAgents {
   return {
-    namesIn: (network) => hosts.namesAwaitedIn(network),
+    isAnyIn: (id) => hosts.awaitsAnyIn([{ id }]),
     reasonsIn: (network) =>
       reasonsOf(hosts, network === undefined ? hosts.namesAwaited : hosts.namesAwaitedIn(network)),
     decideLoss: (includes, at) =>
@@ -34,12 +43,15 @@ export function awaitedError(hosts: HostTable, network: string): PoolError {
   });
 }
 
-/** The error for the start of a VM in such a network. @param awaited the hosts on which the VM may be running */
-export function awaitedStartError(hosts: HostTable, network: string, awaited: readonly string[]): PoolError {
-  const names = awaited.toSorted();
-  const reasons = reasonsOf(hosts, names);
+/** The error for the start of a VM in such a network. @param awaited the agents on whose hosts the VM may be running */
+export function awaitedStartError(hosts: HostTable, network: string, awaited: readonly AwaitedProgram[]): PoolError {
+  const names = awaitedHostsOf(awaited);
+  const reasons = { ...reasonsOf(hosts, names), awaited };
   const problem = `${LOSS}. It has not heard from ${describeAwaited(reasons.awaited)} since, so this VM may be running there`;
-  return new PoolError('agents_pending', `${problem}. ${waitRemedyOf(reasons)}`, { network, hosts: names });
+  return new PoolError('agents_pending', `${problem}. ${waitRemedyOf(reasons)}`, {
+    network,
+    hosts: names.slice(0, MAX_LISTED_HOSTS),
+  });
 }
 
 function reasonsOf(hosts: HostTable, names: readonly string[]): WaitReasons {

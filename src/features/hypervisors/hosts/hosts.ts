@@ -1,4 +1,5 @@
 import { PoolError } from '../../../base/errors.ts';
+import { MAX_NAMES_LENGTH } from '../../../base/short-notes.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
@@ -107,7 +108,7 @@ export class Hosts {
 
   /** Returns the note that an agent should keep. Call it only after a report or a start has succeeded. */
   noteFor(scope: Scope, host: string): string | undefined {
-    return this.#options.hostNotes.write(scope, host, { isForAgent: true });
+    return this.#options.hostNotes.write(scope, host, { maxScriptsLength: MAX_NAMES_LENGTH.scripts });
   }
 
   /** See {@link defaultResolversOf}. Empty for a network that no agent serves. */

@@ -69,9 +69,15 @@ export class LocalVms {
     this.#tenants = new Set(networks.map((network) => options.realms.tenantOf(network)));
   }
 
-  /** The served networks that await an agent. */
-  get waitingNetworks(): Network[] {
-    return this.served.all.filter((network) => this.#options.hostWait.agentsAwaitedIn(network).length > 0);
+  /**
+   * Returns the served networks of the same tenants as a VM's networks, or all if it has none. A tenant can cause a wait or a dispute in its
+   * own networks. Those stop starts and turn off the port filter, so they must not reach the VMs of others.
+   */
+  servedWith(networks: readonly Network[]): readonly Network[] {
+    if (this.#tenants.size <= 1 || networks.length === 0) return this.served.all;
+    const { realms } = this.#options;
+    const tenants = networks.map((network) => realms.tenantOf(network));
+    return this.served.all.filter((network) => tenants.includes(realms.tenantOf(network)));
   }
 
   /** Whether this host has yet to register a VM again. That includes a VM in one of its disputes, even after it has reported. */
@@ -125,7 +131,7 @@ export class LocalVms {
       dhcp: dhcp.sort(byPrecedence),
       held,
       epoch: this.#epochAmong(vmId, all, allocations),
-      awaited: this.#awaitedFor(vmId, allocations),
+      awaited: this.#awaitedFor(vmId, allocations.length > 0 ? allocations : held),
       filter: isFiltered ? permissionsOf(hosts, this, vmId, all) : undefined,
       isExempt: allocations.length > 0 && exemptIdsOf(hosts, vmId, all).length > 0,
     };
@@ -135,19 +141,13 @@ export class LocalVms {
     return this.guarded.flatMap((network) => heldFor(this.name, network));
   }
 
-  /**
-   * A tenant can begin a wait in its own networks, and a wait turns off a VM's port filter. So only the networks of the VM's tenant count.
-   *
-   * @param allocations those of the VM on this host. Without any, its tenant is unknown.
-   */
-  #awaitedFor(vmId: string, allocations: readonly LocatedAllocation[]): Awaited | undefined {
+  /** A VM that is involved in a dispute keeps waiting even after all hosts have reported. */
+  #awaitedFor(vmId: string, addresses: readonly { readonly network: Network }[]): Awaited | undefined {
     if (this.mustRegister(vmId)) return 'this_host';
 
-    const { hosts, realms } = this.#options;
-    const isOfItsTenant = (waiting: Network) =>
-      allocations.length === 0 ||
-      allocations.some(({ network }) => realms.tenantOf(network) === realms.tenantOf(waiting));
-    const isWaiting = this.waitingNetworks.some(isOfItsTenant) || findDisputeOf(hosts, this.served.all, vmId);
+    const { hosts, hostWait } = this.#options;
+    const networks = this.servedWith(addresses.map(({ network }) => network));
+    const isWaiting = networks.some((each) => hostWait.awaitsAgentIn(each)) || findDisputeOf(hosts, networks, vmId);
     return isWaiting ? 'other_hosts' : undefined;
   }
 

@@ -64,10 +64,10 @@ function inNextEpoch(
  * says. Once the host has reported, only the VMs in its disputes are refused.
  */
 export function refuseAwaited({ hosts, hostWait }: HostOptions, { id, local, nics }: ReportedDomain): void {
-  const { name, served } = local;
+  const { name } = local;
   const dispute = findDisputeOf(
     hosts,
-    served.all,
+    local.servedWith(networksOfNics(nics)),
     id,
     nics.map(({ mac }) => mac),
   );
@@ -76,10 +76,9 @@ export function refuseAwaited({ hosts, hostWait }: HostOptions, { id, local, nic
     const text = `${LOSS}. The agent on ${name} has not registered all its VMs again: see ippool host show ${shellWord(name)}`;
     throw new PoolError('agents_pending', text, { host: name });
   }
-  for (const network of networksOfNics(nics)) {
-    const awaited = hostWait.agentsAwaitedIn(network);
-    if (awaited.length > 0) throw markedIfTaken(awaitedStartError(hosts, network.id, awaited), local.get(id));
-  }
+  const network = networksOfNics(nics).find((each) => hostWait.awaitsAgentIn(each));
+  if (!network) return;
+  throw markedIfTaken(awaitedStartError(hosts, network.id, hostWait.agentsAwaitedIn(network)), local.get(id));
 }
 
 /**
@@ -102,10 +101,12 @@ export function refuseAwaitedClaim(
   { holders }: VmSituation,
 ): void {
   const macs = nics.map(({ mac }) => mac);
-  const dispute = findDisputeOf(hosts, local.served.all, id, macs, local.name);
+  const dispute = findDisputeOf(hosts, local.servedWith(networksOfNics(nics)), id, macs, local.name);
   if (dispute) throw disputedStartError(dispute);
   for (const network of networksOfNics(nics)) {
-    const others = hostWait.agentsAwaitedIn(network).filter((host) => host !== local.name && !holders.includes(host));
+    const others = hostWait
+      .agentsAwaitedIn(network)
+      .filter(({ name }) => name !== local.name && !holders.includes(name));
     if (others.length > 0) throw awaitedStartError(hosts, network.id, others);
   }
 }

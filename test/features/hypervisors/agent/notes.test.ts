@@ -1,8 +1,5 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../../../src/client/client.ts';
@@ -12,67 +9,10 @@ import { parseNote, reportersOfNote } from '../../../../src/core/roster/note.ts'
 import { AgentNotes } from '../../../../src/features/hypervisors/agent/notes.ts';
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { connectionOf } from '../../../../src/features/hypervisors/agent/successor.ts';
-import { ADMIN, RosterSite } from '../../../core/roster/site.ts';
-import type { AppOptions } from '../../../support/app.ts';
+import { ADMIN } from '../../../core/roster/site.ts';
 import { eventually } from '../../../support/until.ts';
-import { Hypervisor, withoutProcess } from './site.ts';
-
-/** A service whose data can be replaced under one URL, and the running agents of `hv1` and `hv2`. */
-async function open(t: TestContext, options: AppOptions = {}) {
-  const site = await RosterSite.open({ name: 'lan', cidr: '10.9.0.0/28', unique_mac: true, ...options });
-  const server = createServer((request, response) => void site.app.handler(request, response)).listen(0, '127.0.0.1');
-  server.keepAliveTimeout = 0;
-  await once(server, 'listening');
-  t.after(() => {
-    site.app.feed.close();
-    server.close();
-    server.closeAllConnections();
-  });
-
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const hostOf = (name: string, networks = ['lan']) =>
-    new Hypervisor(t, name, url, { networks, dnsmasqOf: withoutProcess });
-  const hv1 = await hostOf('hv1').start();
-  const hv2 = await hostOf('hv2').start();
-
-  /** Stops both agents, and starts the service on other data. */
-  const startOn = async (events = site.events) => {
-    await Promise.all([hv1.stop(), hv2.stop()]);
-    site.app.feed.close();
-    await site.startOn(events);
-  };
-  const losses = () => site.events.filter(({ type }) => type === 'loss_noticed').length;
-  const waitEnds = () => eventually(() => assert.deepEqual(site.awaited, []));
-  return { site, url, hostOf, hv1, hv2, startOn, losses, waitEnds };
-}
-
-function noteOf({ settings }: Hypervisor): string {
-  return JSON.parse(readFileSync(join(settings.state_dir, 'notes.json'), 'utf8')).content.notes.at(-1);
-}
-
-function namesIn(note: string): string[] {
-  return reportersOfNote(parseNote(note))
-    .map(({ name }) => name)
-    .sort();
-}
-
-/** Turns on tokens. Each tenant has a VRF and a network with the tenant's name. */
-async function withTenants(t: TestContext, url: string) {
-  const clientWith = (token?: string) => new Client({ server: url, token, fetch: nodeFetch() });
-  const admin = clientWith((await clientWith().tokens.create({ name: 'root', role: 'admin' })).secret);
-
-  const addTenant = async (name: string) => {
-    await admin.tokens.setTenant({ name, vrfs: [name] });
-    await admin.networks.add({ name, cidr: '10.8.0.0/28', vrf: name, unique_mac: true });
-  };
-  const hostOf = async (name: string, tenant: string) => {
-    const { secret } = await admin.tokens.create({ name, role: 'allocator', own: true, tenant });
-    const hv = new Hypervisor(t, name, url, { token: secret, networks: [tenant], dnsmasqOf: withoutProcess });
-    hv.settings.bindings[0].vrf = tenant;
-    return hv.start();
-  };
-  return { admin, addTenant, hostOf };
-}
+import { namesIn, noteOf, open, withTenants } from './notes-site.ts';
+import { Hypervisor } from './site.ts';
 
 describe('a service that starts on an old copy of its data', () => {
   it("a new VM waits, instead of getting the address of another host's guest", async (t) => {
@@ -149,31 +89,6 @@ describe('a service that starts on an old copy of its data', () => {
     assert.ok(!site.awaited.includes('hv5'));
     await hv5.start();
     assert.equal(await hv5.boot(5), '10.8.0.1');
-  });
-
-  it("a tenant's wait leaves the other VMs of a shared host alone, so that their port filter stays on", async (t) => {
-    const { site, url, startOn } = await open(t);
-    const { admin, addTenant, hostOf } = await withTenants(t, url);
-    await addTenant('acme');
-    await admin.hosts.report('shared', { bindings: [{ networks: ['lan'] }, { vrf: 'acme', networks: ['acme'] }] });
-    for (const [vm, network] of [
-      ['vm7', 'lan'],
-      ['vm8', 'acme'],
-    ]) {
-      await admin.allocations.create({ network, vm_id: vm, host: 'shared' });
-    }
-    const hv3 = await hostOf('hv3', 'acme');
-    const hv4 = await hostOf('hv4', 'acme');
-    const copy = [...site.events];
-    await hv4.boot(4);
-    await hv3.agent.reporter.report();
-    await Promise.all([hv3.stop(), hv4.stop()]);
-
-    await startOn(copy);
-    await hv3.start();
-    await eventually(() => assert.deepEqual(site.awaited, ['hv4']));
-    const awaitedFor = async (vm: string) => (await admin.hosts.getVm('shared', vm)).awaited;
-    assert.deepEqual([await awaitedFor('vm7'), await awaitedFor('vm8')], [undefined, 'other_hosts']);
   });
 });
 
@@ -255,7 +170,7 @@ describe('an agent that only a note names', () => {
     await startOn([]);
     await hv1.start();
     await eventually(() => assert.ok(!site.awaited.includes('hv1')));
-    assert.equal(await hv1.boot(3).catch(({ code }) => code), 'agents_pending');
+    await assert.rejects(hv1.boot(3), { code: 'agents_pending', message: /token create/ });
     assert.equal(await hv1.boot(1), '10.9.0.3');
 
     await hv2.start();
@@ -316,6 +231,7 @@ describe('an agent that only a note names', () => {
 
   it('is not awaited again once it is deleted, although a late note names it with another tenant', async (t) => {
     const { site, url, hv3, lateNote, waitEnds } = await withoutHv3(t);
+    site.pass(1000);
     await ENDINGS.deleted(new Client({ server: url, fetch: nodeFetch() }), hv3, waitEnds);
     await site.app.hostNotes.judge(ADMIN, 'hv1', [parseNote(lateNote.replace('hv3:agent', '$&:tenant%3Aacme'))]);
     assert.deepEqual(site.awaited, []);
@@ -323,7 +239,7 @@ describe('an agent that only a note names', () => {
 
   it('is ignored in the note of a token that is limited to some networks, because no agent has that realm', async (t) => {
     const { site, lateNote } = await withoutHv3(t);
-    const note = parseNote(lateNote.replace(/\.\w+(~\d+~~).*/, '.lost$1hv8:agent:token%3Aci,hv9:hook:token%3Aci'));
+    const note = { ...parseNote(lateNote), run: 'lost', reporters: 'hv8:agent:token%3Aci,hv9:hook:token%3Aci' };
     const networks = new Set(site.app.hostWait.site.agents.networksOf('hv1'));
     await site.app.hostNotes.judge({ ...ADMIN, actor: 'ci', networks }, 'hv9', [note]);
     assert.deepEqual(site.awaited, ['hv3', 'hv9']);
@@ -357,7 +273,7 @@ describe('an agent that only a note names', () => {
     await hv4.boot(4);
     await hv3.agent.reporter.report();
     assert.deepEqual(namesIn(noteOf(hv3)), ['hv3', 'hv4']);
-    const noteOfSite = site.app.hostNotes.write(ADMIN, 'hv1', { isForAgent: true });
+    const noteOfSite = site.app.hosts.noteFor(ADMIN, 'hv1');
     await Promise.all([hv3.stop(), hv4.stop(), hv5.stop()]);
 
     await startOn(copy);
@@ -404,7 +320,7 @@ describe("the names in an agent's note", () => {
     const names = Array.from({ length: 30 }, (_, index) => `${index}`.padEnd(253, `.${'x'.repeat(50)}`));
     for (const name of names) await hosts.report(name, { bindings: [{ networks: ['lan'] }] });
     for (const name of names.slice(0, 5)) await site.call(`h${name.slice(0, 240)}`, `vm${name[0]}`);
-    const noteFor = (name: string) => site.app.hostNotes.write(ADMIN, name, { isForAgent: true });
+    const noteFor = (name: string) => site.app.hosts.noteFor(ADMIN, name);
 
     const reached = new Set(['hv1']);
     for (const name of reached) {

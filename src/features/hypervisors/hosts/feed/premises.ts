@@ -66,8 +66,9 @@ export class Premises {
   }
 
   #currentWait(): string {
-    if (this.#options.hosts.mustRegister(this.#local.name)) return 'this_host';
-    return this.#local.waitingNetworks.map(({ id }) => id).join();
+    const { hosts, hostWait } = this.#options;
+    if (hosts.mustRegister(this.#local.name)) return 'this_host';
+    return this.#local.served.all.flatMap((network) => (hostWait.awaitsAgentIn(network) ? network.id : [])).join();
   }
 
   #currentDisputes(described: Map<Network, string>): string {
