@@ -1,5 +1,4 @@
 // Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
-import { PoolError } from '../../base/errors.ts';
 import { MAX_NAMES_LENGTH } from '../../base/short-notes.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
@@ -82,13 +81,10 @@ export class HostNotes {
    * went on in the lost data, and could hide the loss.
    */
   async open(): Promise<void> {
-    if (this.#options.wait.site.roster.currentRun) await this.beginRun();
+    if (this.#options.wait.site.roster.currentRun && this.#isOn) await this.#beginRun();
   }
 
-  /** Begins this process's run, unless it has. A site on which no host reports needs none. */
-  async beginRun(): Promise<void> {
-    if (this.#hasBegun || !this.#isOn) return;
-
+  async #beginRun(): Promise<void> {
     const { roster } = this.#options.wait.site;
     await this.#core.changes.run(SELF, (origin) => {
       const number = (roster.currentRun?.number ?? 0) + 1;
@@ -98,13 +94,13 @@ export class HostNotes {
     this.#hasBegun = true;
   }
 
-  /** As {@link beginRun}, for a call that must succeed even if the store refuses. The next call then tries again. */
+  /**
+   * Begins this process's run, unless it has. A site on which no host reports needs none. If the store refuses, the next call tries again.
+   *
+   * @throws PoolError `store_unavailable`
+   */
   async tryToBeginRun(): Promise<void> {
-    try {
-      await this.beginRun();
-    } catch (error) {
-      if (!(error instanceof PoolError)) throw error;
-    }
+    if (!this.#hasBegun && this.#isOn) await this.#core.changes.optionally(() => this.#beginRun());
   }
 
   /** Returns the note that a host should keep from now on. */

@@ -2,7 +2,7 @@
  * A visit is a start, an offer, or a complete list: a call with which a host can bring back its addresses. The host joins the roster with
  * its first visit. After a loss, a visit that has all addresses of its host ends the wait for that host.
  */
-import { type ErrorCode, PoolError } from '../../base/errors.ts';
+import type { ErrorCode } from '../../base/errors.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { Core } from '../engine/core.ts';
 import { realmOf } from '../engine/scope/caller-realm.ts';
@@ -122,7 +122,7 @@ export class HostVisits {
     return visit;
   }
 
-  /** Records that these programs report for a host. A VM must start even if that fails, so the next call tries again. */
+  /** Records that these programs report for a host. A VM must start even if the store refuses that, so the next call tries again. */
   async join(
     scope: Scope,
     host: string,
@@ -136,12 +136,8 @@ export class HostVisits {
       programs.flatMap((program) =>
         this.#decideJoin(scope, keyOf(scope, host, program), program === hasStarted, origin),
       );
-    try {
-      await this.#notes.beginRun();
-      if (decide({ ...NO_ORIGIN, at: now() }).length > 0) await changes.run(scope, decide);
-    } catch (error) {
-      if (!(error instanceof PoolError)) throw error;
-    }
+    await this.#notes.tryToBeginRun();
+    if (decide({ ...NO_ORIGIN, at: now() }).length > 0) await changes.optionally(() => changes.run(scope, decide));
 
     const realm = realmOf(scope);
     if (this.#wait.site.roster.ofHost(host).some((each) => each.realm === realm)) {

@@ -11,6 +11,8 @@ export class RosterSite {
   app: TestApp;
   events = [];
   isFull = false;
+  /** While this is a number, the store does not respond, and the number counts the waits for it. */
+  timeouts: number | undefined;
   /** By the name of a folder, which is that of its host unless a test says otherwise. */
   readonly notes = new Map<string, string>();
   readonly #options: AppOptions;
@@ -33,9 +35,15 @@ export class RosterSite {
     const commit = store.commit.bind(store);
     const stored = [];
     store.commit = (batch) => {
+      if (this.timeouts !== undefined) return store.barrier();
       if (this.isFull) return Promise.reject(new PoolError('storage_full', 'no room'));
       stored.push(...batch);
       return commit(batch);
+    };
+    store.barrier = async () => {
+      if (this.timeouts === undefined) return;
+      this.timeouts++;
+      throw new PoolError('store_unavailable', 'no response in time');
     };
 
     this.app = await createTestApp({ strategy: 'lowest', ...this.#options, store, random: this.#random });

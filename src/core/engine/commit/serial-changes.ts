@@ -1,4 +1,5 @@
 import { Mutex } from 'async-mutex';
+import { PoolError } from '../../../base/errors.ts';
 import type { DomainEvent } from '../../store/reducers.ts';
 import { LocalConflict, retryConflicts } from './attempts.ts';
 import type { Gate } from './gate.ts';
@@ -50,6 +51,21 @@ export class SerialChanges {
   /** Resolves with the events when they are durable. @throws PoolError what `decide` throws, and the errors of the gate */
   run<E extends DomainEvent>(scope: Scope, decide: (origin: Origin) => E[]): Promise<E[]> {
     return this.#mutex.runExclusive(() => this.runUnordered(scope, decide));
+  }
+
+  /**
+   * Makes a change without which a request can go on, and ignores its refusal. A store that does not respond still ends the request, which
+   * would otherwise wait for it a second time, and outlast its caller's patience.
+   *
+   * @throws PoolError `store_unavailable`
+   */
+  async optionally(change: () => Promise<unknown>): Promise<void> {
+    await this.#transactions.latest();
+    try {
+      await change();
+    } catch (error) {
+      if (!(error instanceof PoolError)) throw error;
+    }
   }
 
   /** As {@link run}, but without waiting for other changes. It is for events that need no order, such as reports about guests. */
