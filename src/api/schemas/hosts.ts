@@ -441,12 +441,16 @@ const DhcpEntry = Type.Object({
 });
 export type DhcpEntry = Static<typeof DhcpEntry>;
 
+const AfterRestore = Type.Optional(
+  Type.Boolean({ description: "true if the hold is newer than the host's restored_at, and so not from the backup" }),
+);
+
 export const HostVm = Type.Object({
   vm: Vm,
   dhcp: Type.Array(DhcpEntry, {
     description: 'of several addresses of one MAC and family, a new guest gets the first',
   }),
-  held: Type.Array(Type.Object({ id: Type.String(), ...PLACE }), {
+  held: Type.Array(Type.Object({ id: Type.String(), ...PLACE, after_restore: AfterRestore }), {
     description: 'addresses that were taken from this host; its agent confirms each ID in a report',
   }),
   epoch: Type.Optional(

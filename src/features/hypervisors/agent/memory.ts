@@ -164,11 +164,11 @@ export function needlessHolds(record: VmRecord): string[] {
  */
 function foreignHolds(before: VmRecord, { view }: VmRecord): Remembered[] {
   // Ignore holds that come from a restored backup, because they may have ended after the backup was made. Keeping such a hold would stop
-  // another VM from registering its address again.
-  const isFromBackup = view.awaited === 'this_host' && before.view.awaited !== 'this_host';
-  if (isFromBackup && before.state !== 'unknown') return [];
+  // another VM from registering its address again. Only the first view after a restore brings them.
+  const isRestored = view.awaited === 'this_host' && before.view.awaited !== 'this_host' && before.state !== 'unknown';
+  const valid = isRestored ? view.held.filter(({ after_restore }) => after_restore) : view.held;
   const isNew = (id: string) => !before.view.held.some((held) => held.id === id);
-  const foreign = view.held.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
+  const foreign = valid.filter(({ id }) => isNew(id)).map(({ vrf, ip }) => ({ vrf, ip }));
   const own = before.dhcp.filter((entry) => !entry.isTaken);
   return without(foreign, [...own, ...view.dhcp]);
 }

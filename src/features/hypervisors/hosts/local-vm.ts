@@ -24,6 +24,11 @@ interface LocalAddress extends LocatedAllocation, ServedAddress {
   readonly renewAt: number | undefined;
 }
 
+interface LocalHold extends HeldAddress {
+  /** Whether the host is recovering from a restore, and the hold has been made or passed on since, so that it is not from the backup. */
+  readonly isAfterRestore: boolean;
+}
+
 /** Which agents of a host's networks have yet to register their VMs after a restore. */
 type Awaited = 'this_host' | 'other_hosts';
 
@@ -33,7 +38,7 @@ export interface VmOnHost {
   /** The addresses that DHCP serves, in order of preference. */
   readonly dhcp: readonly LocalAddress[];
   /** Addresses of the VM that the pool has taken from this host. */
-  readonly held: readonly HeldAddress[];
+  readonly held: readonly LocalHold[];
   /** See {@link LocalVms.epochOf}. */
   readonly epoch: number;
   readonly awaited: Awaited | undefined;
@@ -129,7 +134,7 @@ export class LocalVms {
     return {
       vm: { ...vm, id: vm.linkedUuid ?? vm.id, host, migratingTo: migrating_to },
       dhcp: dhcp.sort(byPrecedence),
-      held,
+      held: held.map((hold) => ({ ...hold, isAfterRestore: this.#isAfterRestore(hold) })),
       epoch: this.#epochAmong(vmId, all, allocations),
       awaited: this.#awaitedFor(vmId, allocations.length > 0 ? allocations : held),
       filter: isFiltered ? permissionsOf(hosts, this, vmId, all) : undefined,
@@ -139,6 +144,11 @@ export class LocalVms {
 
   held(): HeldAddress[] {
     return this.guarded.flatMap((network) => heldFor(this.name, network));
+  }
+
+  #isAfterRestore({ network, id }: HeldAddress): boolean {
+    const restoredAt = this.#options.hosts.all.get(this.name)?.report.restored_at;
+    return restoredAt !== undefined && (network.reservations.get(id)?.created_at ?? 0) > restoredAt;
   }
 
   /** A VM that is involved in a dispute keeps waiting even after all hosts have reported. */

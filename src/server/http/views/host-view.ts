@@ -114,7 +114,12 @@ export class HostVmViews {
       expires_at: timeOf(allocation.attributes.expires_at),
       ...(renewAt !== undefined && { renew_at: new Date(renewAt).toISOString() }),
     })),
-    held: held.map(({ id, network, offset }) => ({ id, vrf: network.vrf, ip: network.ipAt(offset) })),
+    held: held.map(({ id, network, offset, isAfterRestore }) => ({
+      id,
+      vrf: network.vrf,
+      ip: network.ipAt(offset),
+      ...(isAfterRestore && { after_restore: true }),
+    })),
     epoch,
     ...(awaited && { awaited }),
     ...(filter && { filter }),

@@ -44,7 +44,7 @@ export class Cluster {
   readonly servesAll: boolean;
   backup: Backup | undefined;
 
-  constructor(stage: Stage, routes: Routes) {
+  constructor(stage: Stage, routes: Routes, servesAll?: boolean) {
     this.stage = stage;
     this.service = new Service(stage, routes);
     this.admin = new Client({
@@ -53,7 +53,7 @@ export class Cluster {
       fetch: new Link(stage, this.service, 'operator').fetchFor(undefined),
     });
     this.nodes = ['pve1', 'pve2', 'pve3'].map((name) => new Node(this, name));
-    this.servesAll = stage.chance(0.5);
+    this.servesAll = servesAll ?? stage.chance(0.5);
     this.vms = [1, 2, 3].map((number) => ({
       name: `vm${number}`,
       vmid: `10${number}`,

@@ -44,3 +44,52 @@ it('a restore ends although a node keeps a hold for a VM that has started elsewh
     assert.deepEqual(grants, [[ip, third.name]]);
     assert.deepEqual(service.ledger.holds, []);
   }));
+
+it('a node that was cut off during a restore keeps a hold that has followed a guest to it', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, true);
+    const { service, admin, nodes } = cluster;
+    const [home, other] = nodes;
+    const vm = cluster.vms[1]!;
+    const bootOn = async (node: Node) => {
+      vm.ip = vm.run = undefined;
+      cluster.move(vm, node);
+      await stage.wait(STEADY_MS);
+      await cluster.start(vm);
+      await stage.wait(STEADY_MS);
+    };
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const node of nodes) node.boot();
+    await bootOn(home);
+    const backup = service.backUp();
+
+    // The guest gets an address that the backup lacks.
+    home.powerOff();
+    await bootOn(other);
+    const nics = [{ name: 'eth0', mac: vm.mac, networks: ['lan'], ips: ['10.0.0.22'] }];
+    await admin.vms.set(vm.uuid, { nics, replace: true });
+    await bootOn(other);
+    assert.equal(vm.ip, '10.0.0.22');
+    home.link.weather = 'refusing';
+    home.boot();
+
+    await service.crash();
+    service.restore(backup);
+    await service.start();
+    await stage.wait(STEADY_MS);
+    // The disputed address is no longer offered, so no claim protects it when the guest migrates to the node that the backup names.
+    cluster.move(vm, home);
+    await stage.wait(STEADY_MS);
+    const holds = () => service.ledger.holds.filter(({ ip }) => ip === vm.ip).map(({ hosts }) => hosts);
+    assert.deepEqual(holds(), [[home.name]]);
+
+    home.link.weather = 'fine';
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    assert.deepEqual(holds(), [[home.name]]);
+
+    await bootOn(home);
+    assert.deepEqual(service.ledger.holds, []);
+  }));
