@@ -78,6 +78,8 @@ async function makeSite(t: TestContext) {
     addWhatIsMissing,
     tick,
     hook,
+    newMachine: (host: string, token: string) =>
+      hookHostIn(join(folder, `new-${host}`), { ...settingsOf(host), IPPOOL_TOKEN: token }),
     serve: async () => {
       service = await startService({ data, port: String(port) });
     },
@@ -158,5 +160,25 @@ describe('the page on recovery', { skip: missingTools({ curl: 'curl', jq: 'jq' }
     assert.match((await attempt('ippool allocate --vm new --network web')).stderr, /10\.1\.0\.0\/24.*ippool resume/s);
     await run(commandWith('end the whole wait').replace(/ +#.*/, ''));
     assert.equal((await hook('hv1', 'start new')).code, 0);
+  });
+
+  it("a new machine takes a host's name, keeps the addresses of its VMs, and brings them back after a loss", async (t) => {
+    const { data, serve, stop, hook, run, addWhatIsMissing, newMachine, owners } = await makeSite(t);
+    await serve();
+    await hook('hv1', 'start web1');
+    const before = await owners();
+
+    const secret = await run(`${commandWith('token rotate')} --quiet`);
+    assert.equal((await hook('hv1', 'start web1')).code, 1);
+    const machine = newMachine('hv1', secret);
+    assert.equal((await machine.run('config/hook-host.sh offer')).code, 0);
+
+    await stop();
+    rmSync(data, { recursive: true });
+    await addWhatIsMissing();
+    await serve();
+    machine.configure({ IPPOOL_TOKEN: await run(`${commandWith('token rotate')} --quiet`) });
+    await machine.run('config/hook-host.sh offer');
+    assert.deepEqual(await owners(), before);
   });
 });
