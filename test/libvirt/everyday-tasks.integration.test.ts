@@ -5,11 +5,12 @@ import { scriptOf } from '../docs/guide-script.ts';
 import { followOn } from '../docs/terminal.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { Lan } from '../support/programs/lan.ts';
-import { macOf, nicOf } from './site.ts';
+import { macOf, nicOf, uuidOf } from './site.ts';
 
 const SERVER = 'http://10.1.0.12:8080';
 const IPPOOL = `IPPOOL_SERVER=${SERVER} ippool`;
 const WEB1 = { name: 'web1', uuid: '6f1c2a90-3b7d-4e15-9c48-d2a07be5f301', nics: nicOf(1) };
+const REBUILT_WEB1 = { ...WEB1, uuid: uuidOf(2) };
 
 describe('the everyday tasks', { skip: missingHypervisor() }, () => {
   const script = scriptOf('docs/guides/everyday-tasks.md');
@@ -70,6 +71,24 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
   });
 
+  it('the command in the everyday tasks guide lets a VM keep its name and address through every rebuild', async () => {
+    const deleteGuest = () => hv1.run('virsh destroy web1; virsh undefine web1');
+    const createGuest = async (domain: typeof WEB1) => {
+      await hv1.define(domain);
+      await hv1.run('virsh start web1');
+      assert.equal(await hv1.lease('br0', macOf(1)), '10.1.0.150');
+      await resolves('10.1.0.150');
+    };
+
+    await deleteGuest();
+    await hv2.machine.until(`${IPPOOL} address 10.1.0.150 --json | grep '"state": "free"'`);
+    await followThrough('--hostname web1');
+    await createGuest({ ...WEB1, uuid: uuidOf(1) });
+
+    await deleteGuest();
+    await createGuest(REBUILT_WEB1);
+  });
+
   it('after a subnet is enlarged as in the everyday tasks guide, the added range stays reserved until every host has the new netmask', async () => {
     await followThrough('network resize');
     for (const [index, host] of [hv1, hv2].entries()) {
@@ -88,7 +107,7 @@ describe('the everyday tasks', { skip: missingHypervisor() }, () => {
     // This saves waiting until the host counts as offline.
     script[0].text += ' --force';
     await followThrough('vm move --from');
-    await hv2.define(WEB1);
+    await hv2.define(REBUILT_WEB1);
     await hv2.run('virsh start web1');
     assert.equal(await hv2.lease('br0', macOf(1)), '10.1.0.150');
     assert.deepEqual(script, []);
