@@ -12,7 +12,12 @@ const below = (folder: string) =>
   readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
     .filter((path) => statSync(join(ROOT, path)).isFile());
-const pages = [...readdirSync(ROOT), 'test/README.md', ...['docs', 'config', 'examples'].flatMap(below)].filter(isPage);
+const pages = [
+  ...readdirSync(ROOT),
+  'test/README.md',
+  'test/bench/README.md',
+  ...['docs', 'config', 'examples'].flatMap(below),
+].filter(isPage);
 
 interface Link {
   /** From the root of the repository. */

@@ -27,6 +27,7 @@ describe('the commands in code blocks', () => {
       ...readdirSync(ROOT),
       'site/index.md',
       'test/README.md',
+      'test/bench/README.md',
       ...['docs/', 'config/', 'examples/'].flatMap(below),
     ];
     const lines = files
