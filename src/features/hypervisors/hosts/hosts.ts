@@ -190,10 +190,10 @@ export class Hosts {
    * @throws PoolError `host_alive`
    */
   async remove(scope: Scope, name: string): Promise<void> {
-    const { hosts, hostWait, changes, transactions, visibility } = this.#options;
+    const { hosts, changes, transactions, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
     const decide = async (origin: Origin) => {
-      if (!isOff(hosts, hostWait.site.roster, name)) {
+      if (!isOff(this.#options, name)) {
         const text = `Host ${name} may still run guests: shut it down, and declare it dead first (ippool host declare-dead)`;
         throw new PoolError('host_alive', text, { host: name });
       }

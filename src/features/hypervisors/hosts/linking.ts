@@ -153,12 +153,13 @@ function isPredecessorGone(
 
 /** @throws PoolError `mac_taken` if the VM is entered for another host, or its MAC was last seen there */
 export function refuseOtherHost(
-  { hosts, lastHostOf }: HostOptions,
+  options: HostOptions,
   { local: { name }, force }: ReportedDomain,
   matches: readonly MacMatch[],
   all: readonly LocatedAllocation[],
 ): void {
-  const host = livingRivalOf(hosts, all, name);
+  const { hosts, lastHostOf } = options;
+  const host = livingRivalOf(options, all, name);
   for (const match of matches) {
     const hasVm = match.allocation.vm_id !== '';
     // If the VM is assigned to a host without an agent, `force` overrides that, because the host name may be a typo. If that host has an

@@ -3,10 +3,10 @@ import { isOnHost } from '../../../core/pool/decide/host.ts';
 import { hasStarted } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isUuid } from '../../../base/uuid.ts';
-import type { HostTable } from '../host-state/table.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
+import { isOff } from '../vms/placement.ts';
 import { highestEpochOf, isSameAllocation } from '../vms/vm.ts';
 import type { LocalRequest, ReportedDomain, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
@@ -42,7 +42,6 @@ export function situationOf(
   domain: ReportedDomain,
   request: LocalRequest,
 ): VmSituation {
-  const { hosts } = options;
   const { id, local, nics } = domain;
   const vm = vmOf(options, scope, domain);
   const existing = inRealmsOf(options, domain, [...vm.allocations, ...vm.superseded]);
@@ -50,24 +49,25 @@ export function situationOf(
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
   const isOrphan =
-    holders.length > 0 && holders.every((holder) => hosts.isDead(holder) || request.vacated?.includes(holder));
+    holders.length > 0 && holders.every((holder) => isOff(options, holder) || request.vacated?.includes(holder));
   const localEpoch = local.allocationsOf(id).length > 0 ? local.epochOf(id) : 0;
   const stored = Math.max(highestEpochOf(existing), localEpoch);
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
   const isFirstLink = vm.joining.length === vm.allocations.length;
-  if (scope.host !== undefined && !isFirstLink) refuseStranger(hosts, domain, situation);
+  if (scope.host !== undefined && !isFirstLink) refuseStranger(options, domain, situation);
   return situation;
 }
 
 /**
  * Limits which VMs a host's token may take over. The request must contain both the VM's ID and one of its MACs, and the VM's current hosts
- * must have agents. A MAC does not count if its address is on the requesting host, because that host may have added the address itself.
+ * must have agents, or be declared dead. A MAC does not count if its address is on the requesting host, because that host may have added
+ * the address itself.
  *
  * A VM that a user has entered under a name instead of a UUID can only be linked, not taken: a name is easy to guess, and a host can
  * release a VM that it has taken.
  */
 function refuseStranger(
-  hosts: HostTable,
+  options: HostOptions,
   { id, isRestored, past }: ReportedDomain,
   { local: { name }, nics, existing, holders }: VmSituation,
 ): void {
@@ -77,8 +77,9 @@ function refuseStranger(
   );
   const isMadeByHost = existing.every((each) => past?.madeByHosts.some((one) => isSameAllocation(one, each)));
   const isEntered = !isUuid(id) && !hasStarted(existing) && !isMadeByHost;
+  const mayLose = (holder: string) => options.hosts.all.has(holder) || isOff(options, holder);
   // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
-  if (knowsMac && (!isEntered || isRestored) && holders.every((holder) => hosts.all.has(holder))) return;
+  if (knowsMac && (!isEntered || isRestored) && holders.every(mayLose)) return;
   const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(existing[0]?.network.vrf));
   const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host (${move})`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });

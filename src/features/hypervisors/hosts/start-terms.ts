@@ -8,7 +8,7 @@ import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { awaitedStartError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
 import { placedOn } from '../../../core/pool/decide/host.ts';
-import { placementOf } from '../vms/placement.ts';
+import { isOff, placementOf } from '../vms/placement.ts';
 import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf, hasUnansweredHold } from './holds.ts';
@@ -17,7 +17,7 @@ import type { DeclarationTerms, VmSituation } from './situation.ts';
 import type { HostOptions } from './options.ts';
 
 export function termsOfStart(options: HostOptions, scope: Scope, situation: VmSituation): DeclarationTerms {
-  if (!situation.request.force) refuseSecondStart(options.hosts, situation);
+  if (!situation.request.force) refuseSecondStart(options, situation);
   return inNextEpoch(options, scope, situation, termsOnHost(situation));
 }
 
@@ -115,10 +115,11 @@ export function refuseAwaitedClaim(
  * Refuses a start if the guest may be running on a host other than the one on which the pool places it. That host is either the other end
  * of a migration whose outcome has not been reported, or a host for which a released address of the VM is still held.
  */
-function refuseSecondStart(hosts: HostTable, situation: VmSituation): void {
+function refuseSecondStart(options: HostOptions, situation: VmSituation): void {
+  const { hosts } = options;
   const { local, request, existing } = situation;
   const migrating = existing.flatMap(({ allocation: { attributes } }) =>
-    attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !hosts.isDead(host)),
+    attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !isOff(options, host)),
   );
   const host = [...migrating, ...rivalsOf(hosts, situation)].find(
     (other) => other !== local.name && !request.vacated?.includes(other),

@@ -230,11 +230,11 @@ export class VmChanges {
     origin: Origin,
     earmark: Earmark,
   ): Decision<DeclarationChange> {
-    const { finder, hosts } = this.#options;
+    const { finder } = this.#options;
     const { slots, existing, releasable } = subject;
     const superseded = request.link?.superseded ?? [];
     const placed = [...existing, ...superseded];
-    const force = request.force === true || isStranded(hosts, placed, request.report);
+    const force = request.force === true || isStranded(this.#options, placed, request.report);
     const placement = placementOf(scope, { ...request, force }, placed);
 
     const replace = (replacement: ReplacementAddress) => {

@@ -2,7 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import type { AttributesSpec } from '../../../core/pool/decide/update.ts';
 import { pausedLifetime } from '../../../core/pool/allocation/lifetime.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { isOff, livingRivalOf } from './placement.ts';
+import { livingRivalOf } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import { hostedAddressesOf, placeOfVm, vmsAmong } from '../../../core/engine/scope/vm-identity.ts';
 import { vmHostFieldsOf } from './vm.ts';
@@ -96,8 +96,7 @@ export class MovePlanner {
   }
 
   #refuseLiving(vmId: string, { host: target }: Move, moving: readonly LocatedAllocation[]): void {
-    const { hosts, roster } = this.#options;
-    const host = livingRivalOf({ isDead: (name) => isOff(hosts, roster, name) }, moving, target);
+    const host = livingRivalOf(this.#options, moving, target);
     if (host === undefined) return;
     const text = moving.some(({ allocation }) => allocation.attributes.migrating_to !== undefined)
       ? `${vmId} is migrating, and may be running on host ${host}: wait until the migration has ended, or force the move if it does not run there`

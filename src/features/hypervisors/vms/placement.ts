@@ -4,11 +4,10 @@ import { type AttributesSpec, merge } from '../../../core/pool/decide/update.ts'
 import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { Attributes } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import type { Roster } from '../../../core/roster/roster.ts';
-import type { HostTable } from '../host-state/table.ts';
 import { handOverError, permittedReport } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Declaration } from './declaration.ts';
+import type { VmOptions } from './options.ts';
 import { highestEpochOf } from './vm.ts';
 
 /** Where a VM runs after a declaration. */
@@ -53,8 +52,11 @@ export function placementOf(
   return { host, migrating_to, epoch, isReported: report !== undefined };
 }
 
+/** What is known about the hosts with an agent, and about those without one. */
+type KnownHosts = Pick<VmOptions, 'hosts' | 'roster'>;
+
 /** Whether an operator has declared a host dead, with or without an agent, and the host has not reported since. */
-export function isOff(hosts: HostTable, roster: Roster, name: string): boolean {
+export function isOff({ hosts, roster }: KnownHosts, name: string): boolean {
   return hosts.all.has(name) ? hosts.isDead(name) : roster.isRetired(name);
 }
 
@@ -62,22 +64,22 @@ export function isOff(hosts: HostTable, roster: Roster, name: string): boolean {
  * Returns a host other than the target on which a VM may be running: a host that has the VM or is receiving it, and is not declared dead.
  */
 export function livingRivalOf(
-  hosts: Pick<HostTable, 'isDead'>,
+  known: KnownHosts,
   allocations: readonly LocatedAllocation[],
   target: string,
 ): string | undefined {
   return allocations
     .flatMap(({ allocation }) => placedOn(allocation.attributes))
-    .find((host) => host !== target && !hosts.isDead(host));
+    .find((host) => host !== target && !isOff(known, host));
 }
 
 /** Whether a VM is placed on other hosts than the reported one, and all of them are declared dead. Taking it over then needs no `force`. */
 export function isStranded(
-  hosts: HostTable,
+  known: KnownHosts,
   allocations: readonly LocatedAllocation[],
   report: VmHostReport | undefined,
 ): boolean {
-  if (!report || livingRivalOf(hosts, allocations, report.host) !== undefined) return false;
+  if (!report || livingRivalOf(known, allocations, report.host) !== undefined) return false;
   return allocations.some(
     ({ allocation: { attributes } }) => attributes.host !== undefined && !isOnHost(attributes, report.host),
   );

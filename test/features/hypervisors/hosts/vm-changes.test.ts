@@ -85,6 +85,25 @@ describe('a VM of a dead host', () => {
     assert.deepEqual([host, linked_uuid], ['hv2', UUID]);
   });
 
+  it('the VMs of a host without an agent start elsewhere without force once that host is declared dead', async (t) => {
+    const { admin, vms, hv2 } = await start(t);
+    const other = 'abcdef00-0000-4000-8000-000000000002';
+    const ids = ['declared', 'linked', other];
+    for (const [index, id] of ids.entries()) await vms.set(id, { nics: nicsOf(3 + index), host: 'plain' });
+    const boot = (id: string, mac: number) =>
+      hv2.client.hosts.declareVm('hv2', id, { reason: 'start', nics: [nicOf(mac)] });
+    const takeovers = [
+      () => vms.set('declared', { nics: nicsOf(3), host: 'hv2' }),
+      () => boot(UUID, 4),
+      () => boot(other, 5),
+    ];
+    for (const takeOver of takeovers) await assert.rejects(takeOver(), { status: 409 });
+
+    await admin.hosts.declareDead('plain');
+    for (const takeOver of takeovers) await takeOver();
+    for (const id of ids) assert.equal((await vms.get(id)).host, 'hv2');
+  });
+
   it("a dead host's migrating VM goes only to the migration's target, where it may be running", async (t) => {
     const { vms, hv2, epoch, kill } = await start(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
