@@ -4,9 +4,10 @@ import type { ApiError } from '../../../client/client.ts';
 
 /**
  * The lists that grow with the number of guests. Together they can exceed the limit of the service or of a proxy. Those that protect
- * addresses come last, so that they are given up last.
+ * addresses come last, so that they are given up last. Without `kept`, the host would seem silent when another host asks to take over one
+ * of its running VMs; see ../hosts/takeovers.ts.
  */
-const LONG_LISTS = ['missing', 'kept', 'filter', 'defined', 'unserved', 'pins', 'inventory', 'disputed'] as const;
+const LONG_LISTS = ['missing', 'filter', 'defined', 'unserved', 'pins', 'inventory', 'kept', 'disputed'] as const;
 
 /** Returns the report to send after a refusal, or undefined if sending less would not help. */
 export function reducedReport(report: HostReport, { status, details }: ApiError): HostReport | undefined {

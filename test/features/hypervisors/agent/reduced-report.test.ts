@@ -11,7 +11,7 @@ const refusal = (status: number, field?: string) =>
   new ApiError({ status, code: 'invalid_request', error: 'Refused', details: { field } });
 
 describe('reducedReport', () => {
-  it('a report that is too large loses the static addresses last, and never turns the port filter off', () => {
+  it('a report that is too large loses the static addresses and the kept holds last, and never turns the port filter off', () => {
     const inventory = [{ vmid: '100', name: 'x'.repeat(1000) }];
     const filter = [{ ip: '10.9.0.2' }];
     const reports = [];
@@ -19,8 +19,8 @@ describe('reducedReport', () => {
     while ((report = reducedReport(report, refusal(413)))) reports.push(report);
     assert.deepEqual(reports, [
       { ...ESSENTIAL, inventory, kept, filter },
-      { ...ESSENTIAL, inventory, filter },
-      { ...ESSENTIAL, inventory, filter: [] },
+      { ...ESSENTIAL, inventory, kept, filter: [] },
+      { ...ESSENTIAL, kept, filter: [] },
       { ...ESSENTIAL, filter: [] },
     ]);
   });
