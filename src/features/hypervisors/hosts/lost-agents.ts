@@ -23,8 +23,9 @@ export function decideLostAgents(
     if (added.length === 0) return [];
 
     // The rest of a lost report may refer to other lost things. The agent sends it again.
-    const stored = hosts.all.get(name)?.report ?? { name, networks: [], problems: [], ...(machine && { machine }) };
-    const { disputed: _, ...report }: Omit<HostReported, 'type' | keyof InstallationOrigin> = stored;
+    const empty = { name, networks: [], problems: [], ...(machine && { machine }) };
+    const stored: Omit<HostReported, 'type' | keyof InstallationOrigin> = hosts.all.get(name)?.report ?? empty;
+    const { disputed: _, inventory: _unchanged, ...report } = stored;
     const served = [...new Set([...report.networks, ...added])];
     return { ...report, type: 'host_reported', networks: served, seen_at, restored_at: origin.at, ...origin } as const;
   });

@@ -83,7 +83,7 @@ export function decideAwaitedHeirs(
   const restored_at = restoredAt + 1 + [...hosts.all.values()].filter(({ death }) => death).length;
   return [...heirs]
     .flatMap((heir) => hosts.all.get(heir) ?? [])
-    .flatMap(({ report: { disputed: _, ...report }, resumption }) => [
+    .flatMap(({ report: { disputed: _, inventory: _unchanged, ...report }, resumption }) => [
       { ...report, seen_at: report.seen_at ?? report.at, restored_at, ...origin },
       // The new value would otherwise bring back a wait that an operator has ended.
       ...(resumption ? [{ ...resumption, ...origin }] : []),

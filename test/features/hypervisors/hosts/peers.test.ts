@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import type { HostReported } from '../../../../src/features/hypervisors/host-state/events.ts';
 import type { GuestsReported } from '../../../../src/features/hypervisors/host-state/guests.ts';
 import { startSite } from './site.ts';
 
@@ -41,5 +42,27 @@ describe('a start on a Proxmox node while the VM runs elsewhere', () => {
     const stored = [...app.reducers.snapshot().events] as Partial<GuestsReported>[];
     const refused = stored.flatMap(({ refusals = [] }) => refusals.map(({ vm_id }) => vm_id));
     assert.deepEqual(refused, ['vm2']);
+  });
+});
+
+describe('a Proxmox node that is declared dead after a restore', () => {
+  it('its peers are awaited again, without repeating their inventories, which may not fit into one commit', async (t) => {
+    const { app, admin, agentOf, restore } = await startSite(t);
+    const peers = ['pve1', 'pve2'];
+    const inventory = [{ vm_id: 'vm1', vmid: '100', kind: 'VM' as const, name: 'web', host: 'pve2' }];
+    const pve2 = await agentOf('pve2');
+    for (const node of [await agentOf('pve1'), pve2]) await node.report({ peers, inventory });
+    await pve2.report({ peers, inventory, ...restore() });
+
+    const apply = t.mock.method(app.reducers, 'apply');
+    await admin.hosts.declareDead('pve1', { force: true });
+    const reportsIn = (events: Iterable<object>) =>
+      ([...events] as Partial<HostReported>[]).filter(({ type, name }) => type === 'host_reported' && name === 'pve2');
+    const written = reportsIn(apply.mock.calls.map((call) => call.arguments[0]));
+    assert.deepEqual(
+      [...written, ...reportsIn(app.reducers.snapshot().events)].map((report) => report.inventory),
+      [undefined, inventory],
+    );
+    assert.notEqual((await admin.hosts.get('pve2')).restored_at, null);
   });
 });
