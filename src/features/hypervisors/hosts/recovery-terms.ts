@@ -6,7 +6,7 @@ import { addedRangeAdvice } from '../../../core/pool/reservation/growth.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
-import type { HostTable } from '../host-state/table.ts';
+import { tenantRealm } from '../../../core/roster/realm.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { heldAt, isReservedByUser } from '../holds/held-addresses.ts';
 import type { ResolvedNic } from './domain.ts';
@@ -18,7 +18,8 @@ import type { HostOptions } from './options.ts';
  * Returns the terms for registering a VM again. A recovery is not a start, so it creates no new epoch, and uses the epoch that the agent
  * remembers. If two hosts have the VM after a restore, the host with the higher epoch wins.
  */
-export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation: VmSituation): DeclarationTerms {
+export function termsOfRecovery(options: HostOptions, _scope: Scope, situation: VmSituation): DeclarationTerms {
+  const { hosts } = options;
   const { local, request, nics, holders, isOrphan, stored } = situation;
   const { vmId, epoch: sent } = request;
   const [holder] = holders;
@@ -34,7 +35,7 @@ export function termsOfRecovery({ hosts }: HostOptions, _scope: Scope, situation
     const text = `${vmId} has started on host ${laterHost} since it ran on ${local.name}: stop it on ${local.name}`;
     throw new PoolError('host_mismatch', text, { field: 'host', vm_id: vmId, host: laterHost });
   } else if (lead === 0) {
-    refuseRegistered(hosts, restoredAt, situation);
+    refuseRegistered(options, restoredAt, situation);
   }
 
   return {
@@ -59,14 +60,22 @@ function laterHostOfDeleted({ local, request: { epoch, lastStart } }: VmSituatio
  * Refuses to take a VM from another host that has registered it since the restore. This applies when the epochs cannot decide between the
  * hosts. A host may then overrule the backup, but not another host, because either host may have an outdated cache.
  *
- * @param restoredAt milliseconds since 1970
+ * @param restoredAt when this host was told to register its VMs again, in milliseconds since 1970
  */
-function refuseRegistered(hosts: HostTable, restoredAt: number, { local: { name }, existing }: VmSituation): void {
+function refuseRegistered(
+  { hosts, roster, realms }: HostOptions,
+  restoredAt: number,
+  { local: { name }, existing }: VmSituation,
+): void {
   for (const { network, allocation } of existing) {
     const { vm_id, allocated_at, attributes } = allocation;
     const { host } = attributes;
     if (host === undefined || isOnHost(attributes, name) || !hosts.serves(host, network.id)) continue;
-    if (allocated_at < restoredAt) continue;
+
+    // An agent that the data lacked is told only at its first report, which may be long after the loss.
+    const lostAt = roster.lostAt(tenantRealm(realms.tenantOf(network))) ?? restoredAt;
+    if (allocated_at < Math.min(lostAt, restoredAt)) continue;
+
     const text =
       `Host ${host} has also registered ${vm_id} after the restore. If the VM runs there, stop it on ${name}; ` +
       `otherwise run ippool vm move ${shellWord(vm_id)} --to ${shellWord(name)} --force --from ${shellWord(host)}`;

@@ -178,6 +178,24 @@ describe('an agent that only a note names', () => {
     assert.deepEqual([await hv1.boot(3), losses()], ['10.9.0.4', 1]);
   });
 
+  it('does not take a VM from a host that has registered it before the agent was back', async (t) => {
+    const { site, url, hv1, hv2, startOn, waitEnds } = await open(t);
+    const { vms } = new Client({ server: url, fetch: nodeFetch() });
+    await hv2.boot(2);
+    await hv2.stop();
+    await vms.move('vm2', { host: 'hv1', force: true });
+    await hv1.caughtUp();
+    await hv1.agent.reporter.report();
+
+    await startOn([]);
+    await hv1.start();
+    await eventually(() => assert.deepEqual(site.awaited, ['hv2']));
+    site.pass(1000);
+    await hv2.start();
+    await waitEnds();
+    assert.equal((await vms.get('vm2')).host, 'hv1');
+  });
+
   it('holds up a network that is added only after the agent has reported', async (t) => {
     const { site, url, hostOf, hv1, hv2, startOn, waitEnds } = await open(t);
     const admin = new Client({ server: url, fetch: nodeFetch() });
