@@ -225,9 +225,8 @@ export class Hosts {
   }
 
   async #awaitInsteadOfHook(scope: Scope, name: string): Promise<void> {
-    const { hosts, hostWait, changes } = this.#options;
-    const decide = (origin: Origin) => decideAgentForHook({ roster: hostWait.site.roster, hosts }, name, origin);
-    if (decide(NO_ORIGIN).length > 0) await changes.run(scope, decide);
+    const decide = (origin: Origin) => decideAgentForHook(this.#options, name, origin);
+    if (decide(NO_ORIGIN).length > 0) await this.#options.changes.run(scope, decide);
   }
 
   /**

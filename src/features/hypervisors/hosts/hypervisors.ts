@@ -28,7 +28,7 @@ export class HypervisorDirectory {
 
   /** Returns all hosts, sorted by name. A retired host without an agent is listed only while it has VMs. */
   list(scope: Scope): KnownHost[] {
-    const { pool, hostWait } = this.#options;
+    const { pool, roster, hostWait } = this.#options;
     const agents = new Map(this.#agents.list(scope).map((agent) => [agent.name, agent]));
     const reporters = new Map(hostWait.reporters(scope).map((reporter) => [reporter.host, reporter]));
 
@@ -37,7 +37,7 @@ export class HypervisorDirectory {
       name,
       agent: agents.get(name),
       reporter: reporters.get(name),
-      isRetired: hostWait.site.roster.isRetired(name),
+      isRetired: roster.isRetired(name),
     }));
   }
 
@@ -99,8 +99,8 @@ export class HypervisorDirectory {
   }
 
   #isKnown(scope: Scope, name: string): boolean {
-    const { hosts, pool, hostWait } = this.#options;
-    if (hosts.all.has(name) || pool.hasHost(name) || hostWait.site.roster.isRetired(name)) return true;
+    const { hosts, pool, roster } = this.#options;
+    if (hosts.all.has(name) || pool.hasHost(name) || roster.isRetired(name)) return true;
     return this.#reporterOf(scope, name) !== undefined;
   }
 

@@ -39,10 +39,8 @@ export function decideDeletedAgent(
   return [reporterEvent({ ...agent, is_inferred: true }, 'heard', origin)];
 }
 
-function awaitedAgentOn({ hostWait }: HostOptions, name: string): ReporterSet[] {
-  return hostWait.site.roster
-    .allOfHost(name)
-    .filter(({ program, status }) => program === 'agent' && status === 'awaited');
+function awaitedAgentOn({ roster }: HostOptions, name: string): ReporterSet[] {
+  return roster.allOfHost(name).filter(({ program, status }) => program === 'agent' && status === 'awaited');
 }
 
 /** A dispute protects an address only in a network of its host, so a network that is added later would give the address out. */

@@ -10,7 +10,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Decision } from '../../../core/engine/commit/decision.ts';
 import type { GrowthGuard } from '../holds/growth-guard.ts';
 import { networkIdsOf } from '../../../core/engine/commit/network-events.ts';
-import { type Scope } from '../../../core/engine/scope/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { guestNetworkOf, guestNicOf } from './guest-settings.ts';
 import { NameWarnings } from './name-warnings.ts';
 import { networkWarningsOf } from './network-warnings.ts';

@@ -1,6 +1,5 @@
 import type { Core } from '../../../core/engine/core.ts';
 import type { Forwarding } from '../../../core/allocations/forwarding.ts';
-import type { Roster } from '../../../core/roster/roster.ts';
 import type { HostTable } from '../host-state/table.ts';
 import type { VmFinder } from './vm.ts';
 import type { AgentGuard } from '../holds/agent-guard.ts';
@@ -10,7 +9,6 @@ import type { AllocationCounters } from '../../../core/allocations/counters.ts';
 /** The dependencies that the use cases of VMs share. */
 export interface VmOptions extends Core {
   readonly hosts: HostTable;
-  readonly roster: Roster;
   readonly finder: VmFinder;
   readonly agents: AgentGuard;
   readonly forwarding: Forwarding;

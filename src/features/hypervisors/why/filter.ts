@@ -1,9 +1,9 @@
 import type { Network } from '../../../core/pool/network/network.ts';
-import { runningCopyRemedy } from '../guest/copy-words.ts';
 import { isSameHost, isSameVm } from '../../../core/pool/owner/normalize.ts';
 import { foldVm } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { StoredFilterFinding } from '../host-state/filter.ts';
+import type { InventoryGuest } from '../host-state/inventory.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import { boundNetworksOf } from '../hosts/bindings.ts';
@@ -114,4 +114,10 @@ async function remedyOf(
   const floating = allocate('--vm', vm.id, '--nic', 'vip', '--ip', ip, '--floating');
   const range = allocate('--ip', 'FIRST', '--count', 'SIZE');
   return `${remove}. If VMs share it, it must be floating: ${floating}. A pool, as for MetalLB, must be an allocated range: ${range}. ${exempt}`;
+}
+
+/** A Proxmox guest that was restored beside its original has the original's UUID or MACs. */
+function runningCopyRemedy({ kind, vmid }: InventoryGuest): string {
+  const stop = `${kind === 'VM' ? 'qm' : 'pct'} stop ${vmid}`;
+  return `Stop the copy with ${stop}. Then destroy it, or give it new MACs${kind === 'VM' ? ' and a new UUID' : ''}`;
 }
