@@ -42,14 +42,17 @@ export async function beginningOf(settings: MemberSettings, log: Log): Promise<I
   );
   const begin: InitialCluster = { state: 'new', members: Object.fromEntries(urls) };
   if (!isJoining(settings)) return begin;
+
   const own = memberUrlOf(settings, file.raft_addr);
   const others = urls.flatMap(([, url]) => (url === own ? [] : [url]));
   const isListed = others.length < urls.length;
+
   for (let waited = 0; ; waited += AGAIN_MS) {
     const peers = await firstResponse(others.map((url) => requestMembers(settings, url)));
     const place = peers?.find(({ peerURLs }) => peerURLs.includes(own));
     if (place && !place.name) return { state: 'existing', members: withNames(peers ?? [], own, String(file.node_id)) };
     if (place || (!peers && isListed)) return begin;
+
     if (waited % SAY_AGAIN_MS === 0) {
       const what = `POST /api/v1/cluster/nodes {"node_id":${JSON.stringify(file.node_id)},"addr":"${file.raft_addr}"}`;
       const facts = { node_id: file.node_id, raft_addr: file.raft_addr, members: others };

@@ -26,8 +26,8 @@ const LEASE_SECONDS = 15;
 const PAGE = 64;
 /**
  * The name of the key that says which layout a prefix has, and the key's two values. The key is named `moving` to lock out releases with
- * the legacy layout (server/migration/legacy-keys.ts). They write that key, with a random value, while they migrate data to the prefix, and so
- * they refuse to start wherever it exists.
+ * the legacy layout (server/migration/legacy-keys.ts). They write that key, with a random value, while they migrate data to the prefix,
+ * and so they refuse to start wherever it exists.
  */
 export const LAYOUT = { key: 'moving', log: 'log', converting: 'converting' } as const;
 

@@ -244,7 +244,8 @@ export class Compactor {
     all: Iterable<T>,
     written?: (items: readonly T[], chunk: number) => void,
   ) {
-    // Two nodes may archive a segment at the same time, and must write equal chunks. 1.2.0 applies no limit to a segment of an older format.
+    // Two nodes may archive a segment at the same time, and must write equal chunks. 1.2.0 does not limit the chunks of a segment in an
+    // older format, so this release does not either.
     const isLimited = supports({ sharedFormat: segmentFormatOf(begins) }, 'subnets');
     const maxBytes = isLimited ? this.#options.engine.maxDocumentBytes : undefined;
     let chunks = 0;

@@ -165,12 +165,16 @@ export class LogStore implements ReplicatedStore {
     const { engine, clock, log, readsOnly = false } = this.#options;
     this.#deliver = deliver;
     const started = clock();
+
     await retryAtStart(this.#options, () => engine.open(readsOnly));
-    if (!readsOnly) await retryAtStart(this.#options, () => this.#registration.alone());
-    if (!readsOnly) await retryAtStart(this.#options, () => this.#registration.withoutOlderNodes());
-    if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.take());
+    if (!readsOnly) {
+      await retryAtStart(this.#options, () => this.#registration.alone());
+      await retryAtStart(this.#options, () => this.#registration.withoutOlderNodes());
+      await retryAtStart(this.#options, () => this.#fence.take());
+    }
     await retryAtStart(this.#options, () => this.#registration.poll());
     if (!readsOnly) await retryAtStart(this.#options, () => this.#beginLog());
+
     const { position, stored } = await retryAtStart(this.#options, async () => {
       const view = await engine.view();
       await this.#findReports(view);
@@ -180,6 +184,7 @@ export class LogStore implements ReplicatedStore {
     this.#follower.open(position);
     await retryAtStart(this.#options, () => this.#registration.confirmTime());
     if (!readsOnly) await retryAtStart(this.#options, () => this.#fence.confirm()); // another process may have taken the fence meanwhile
+
     this.#state = 'open';
     await (readsOnly ? this.#compactor.close() : retryAtStart(this.#options, () => this.#compactor.open()));
     if (!readsOnly) await retryAtStart(this.#options, () => this.#raiseFormat());

@@ -52,7 +52,7 @@ export class AgentNotes implements NoteKeeper {
   }
 }
 
-/** If the notes are too long, all but the last lose their host names, for which the service takes those of the last. */
+/** If the notes are too long together, only the last keeps its host names. The service then uses those names for the other notes too. */
 function usable(notes: readonly string[]): string[] {
   const fit = (all: readonly string[]) => all.join(' ').length <= MAX_NOTES_LENGTH;
   const valid = notes.filter((note) => NOTE.test(note)).slice(-MAX_NOTES);

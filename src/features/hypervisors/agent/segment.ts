@@ -222,7 +222,7 @@ export class Segment {
     return this.#subnetOf(place) !== undefined;
   }
 
-  /** Whether an address is in the ranges from which ippool allocates. Undefined if it is in another segment, or the cache lacks the ranges. */
+  /** Whether an address is in the ranges from which ippool allocates. Undefined if it is in another segment, or the ranges are unknown. */
   isInRanges(place: VrfAddress): boolean | undefined {
     const ranges = this.#subnetOf(place)?.ranges;
     return ranges && isInRanges(ranges, place.ip);

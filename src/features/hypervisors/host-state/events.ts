@@ -133,7 +133,7 @@ export interface HostDeclaredDead extends InstallationOrigin {
   readonly name: string;
 }
 
-/** An operator has ended the wait for a host after a loss. Its agent must still register its VMs again, but other hosts go on without it. */
+/** An operator has ended the wait for a host after a loss. Its agent must still register its VMs again, but no other host waits. */
 export interface HostResumed extends InstallationOrigin {
   readonly type: 'host_resumed';
   readonly name: string;

@@ -42,7 +42,11 @@ export class FencedGroups {
     return groupOf(this.#require(name));
   }
 
-  /** Creates a group, or replaces the lists that are given. Only new members are checked. @throws PoolError `invalid_request`, `host_not_found` */
+  /**
+   * Creates a group, or replaces the lists that are given. Only new members are checked.
+   *
+   * @throws PoolError `invalid_request`, `host_not_found`
+   */
   async set(scope: Scope, change: GroupChange): Promise<FencedGroup> {
     const { hosts, changes } = this.#options;
     requireWholeSite(scope, 'fenced groups');

@@ -184,8 +184,8 @@ export class Hosts {
   }
 
   /**
-   * Deletes a dead host, with or without an agent, and frees its own addresses. The host is also removed from its VMs' allocations, because they would otherwise name
-   * a host that is no longer known to be dead.
+   * Deletes a dead host, with or without an agent, and frees its own addresses. The host is also removed from its VMs' allocations,
+   * because they would otherwise name a host that is no longer known to be dead.
    *
    * @throws PoolError `host_alive`
    */

@@ -75,8 +75,8 @@ export class LocalVms {
   }
 
   /**
-   * Returns the served networks of the same tenants as a VM's networks, or all if it has none. A tenant can cause a wait or a dispute in its
-   * own networks. Those stop starts and turn off the port filter, so they must not reach the VMs of others.
+   * Returns the served networks of the same tenants as a VM's networks, or all if it has none. A tenant can cause a wait or a dispute in
+   * its own networks. Those stop starts and turn off the port filter, so they must not reach the VMs of others.
    */
   servedWith(networks: readonly Network[]): readonly Network[] {
     if (this.#tenants.size <= 1 || networks.length === 0) return this.served.all;

@@ -8,8 +8,8 @@ import { decideAwaited } from '../host-state/reducer.ts';
 import type { HostTable } from '../host-state/table.ts';
 
 /**
- * Returns the reports that make the networks wait for agents of which only a lost state knew that they serve them: agents that had joined,
- * come back to life, or taken on another network.
+ * In the lost changes, an agent may have joined, come back to life, or taken on another network. This returns the reports that add those
+ * networks to the agent again, and make them wait for it.
  */
 export function decideLostAgents(
   { pool, hosts }: { readonly pool: AddressSpace; readonly hosts: HostTable },
@@ -32,8 +32,8 @@ export function decideLostAgents(
 }
 
 /**
- * Returns the events that await a host's agent instead of its hook. A loss takes a host for one with the hook if only allocations name it,
- * as after an import. Its agent would otherwise never end that wait.
+ * Returns the events that await a host's agent instead of its hook. If only allocations name a host at the time of a loss, as after an
+ * import, ippool assumes that the host runs the hook. If it runs an agent instead, nothing would end the wait for that hook.
  */
 export function decideAgentForHook(
   { roster, hosts }: { readonly roster: Roster; readonly hosts: HostTable },

@@ -174,7 +174,9 @@ function droppedBy({ before, change }: Entry, replaces: boolean): VmAddress[] {
   }
 
   const dropped = addresses.filter(({ network }) => change.removed.includes(network));
-  for (const { cidr } of replaces ? change.added.filter((network) => !isIn(network)) : []) {
+  if (!replaces) return dropped;
+
+  for (const { cidr } of change.added.filter((network) => !isIn(network))) {
     const alike = addresses.filter(({ network }) => network.cidr.family === cidr.family);
     if (alike.some((each) => change.removed.includes(each.network))) continue;
     const old = alike.find((each) => !dropped.includes(each) && !change.added.includes(each.network));

@@ -17,8 +17,8 @@ export interface VmChangeOptions extends ChangeOptions {
 }
 
 /**
- * Decides a change of a VM if its precondition holds. Otherwise, the request succeeds only if its change is already in effect, because it is
- * then taken as the retry of one whose response was lost. A dry run is never such a retry.
+ * Decides a change of a VM if its precondition holds. Otherwise, the request succeeds only if its change is already in effect, because
+ * it is then taken as the retry of one whose response was lost. A dry run is never such a retry.
  *
  * @throws PoolError the refusal, which takes precedence over any error of `decide`
  */

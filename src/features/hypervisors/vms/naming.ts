@@ -18,7 +18,8 @@ export interface Naming {
 }
 
 /**
- * Returns the change of each allocation. An address with a name of its own keeps it, and so does an undeclared one with its own description.
+ * Returns the change of each allocation. An address keeps its own host name if it has one. It also keeps its own description, unless it
+ * is declared.
  *
  * @throws PoolError `invalid_request`
  */

@@ -60,6 +60,7 @@ export class SlotMatcher {
       const network = networks.includes(cidrText) ? cidrText : id;
       return this.#forwarding.resolve(scope, { network, vrf, owner: { vm_id: declaration.vmId, nic }, ip }).network;
     };
+
     const matched = wishes.map((wish) => {
       const candidates = names.flatMap((name) => {
         const network = networkOf(wish, name);
@@ -67,6 +68,7 @@ export class SlotMatcher {
       });
       return { wish, candidates, current: identified(wish, candidates) };
     });
+
     for (const each of matched) {
       const unnamed = [
         each.candidates.find(({ allocation }) => allocation.nic === ''),
@@ -75,6 +77,7 @@ export class SlotMatcher {
       const isTaken = matched.some(({ wish, current }) => current === unnamed && wish.nic !== each.wish.nic);
       if (!isTaken && !each.wish.nic.isAdditional) each.current ??= unnamed;
     }
+
     const slots = matched.map(({ wish, current }) => {
       return { ...wish, network: current?.network ?? networkOf(wish, wish.nic.name), current };
     });
@@ -236,7 +239,7 @@ function importedFor({ nic }: Wish, candidates: readonly LocatedAllocation[]): L
   return candidates.find(({ allocation }) => allocation === first);
 }
 
-/** Whether a NIC may keep an address that it names in no way. */
+/** Whether a NIC may keep an address that matches neither its name, nor its MAC, nor its requested IP. */
 function suits(
   { nic: { mac = 'auto' }, ip }: Wish,
   { allocation }: LocatedAllocation,

@@ -4,8 +4,10 @@
  *
  * The main change is a `Declaration`, which lists all NICs that a VM should have. `VmChanges` (changes.ts) matches it with the existing
  * allocations (slots.ts), determines the VM's host (placement.ts), and collects the events in a `DeclarationDraft` (draft.ts) for one
- * commit. A change of single NICs first becomes a declaration (amendment.ts). edits.ts changes a VM without one, directory.ts reads VMs, and use-cases.ts lists the other
- * use cases. After a request, guest-warnings.ts and name-warnings.ts report the settings and names that will not reach the guest or DNS.
+ * commit. A change of single NICs first becomes a declaration (amendment.ts).
+ *
+ * edits.ts changes a VM without a declaration, directory.ts reads VMs, and use-cases.ts lists the other use cases. After a request,
+ * guest-warnings.ts and name-warnings.ts report the settings and names that will not reach the guest or DNS.
  */
 
 import { joined } from '../../../base/collections/joined.ts';
@@ -34,7 +36,10 @@ export interface Vm extends VmNames {
   readonly hostname: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
-  /** Declared NICs in the order of their declaration, followed by the others; but see {@link withOlderNicsInGaps} and {@link withHooksNicFirst}. */
+  /**
+   * Declared NICs in the order of their declaration, followed by the others. {@link withOlderNicsInGaps} and {@link withHooksNicFirst}
+   * make exceptions.
+   */
   readonly nics: readonly VmNic[];
 }
 

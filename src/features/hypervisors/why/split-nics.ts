@@ -6,8 +6,8 @@ import { isFixedAddress } from '../vms/replacer.ts';
 import { brokenLink, type LinkFinding } from './finding.ts';
 
 /**
- * Returns two addresses of one NIC that have different MACs. Addresses without a NIC name may well be separate NICs, so they count only as a
- * lone pair of an IPv4 and an IPv6 address that may be on one VLAN.
+ * Returns two addresses of one NIC that have different MACs. Addresses without a NIC name may well be separate NICs, so they count only
+ * as a lone pair of an IPv4 and an IPv6 address that may be on one VLAN.
  *
  * @param all the allocations of one VM ID
  */

@@ -58,7 +58,7 @@ export class PeerAdmission {
     const isLocal = remoteAddress !== undefined && remoteAddress === localAddress;
     if (isLocal && members.some((member) => LOOPBACK.test(member))) return true;
 
-    // Neither has a member of 1.2.0. While one runs, its own port admits everybody, so a refusal here would protect nothing.
+    // A member of 1.2.0 has no gate either. While it runs, its own port admits everybody, so a refusal here would protect nothing.
     return this.#anyReport(others, (report) => !report.hasGate && report.members.includes(host));
   }
 

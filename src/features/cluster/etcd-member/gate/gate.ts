@@ -34,7 +34,7 @@ interface GateListener {
   readonly failed: (error: Error) => void;
 }
 
-/** Has the key of the running gate, for the node's own probes and for `ippool doctor`. Each start replaces it. */
+/** The file with the key of the running gate, for the node's own probes and for `ippool doctor`. Each start replaces it. */
 const KEY_FILE = 'peer-key';
 
 export function needsGate({ file, tls }: MemberSettings): boolean {

@@ -15,7 +15,7 @@ export interface GateSettings {
   readonly listen: { readonly host?: string; readonly port: number };
 }
 
-/** The thread's first message has `proxy`, and each later one `unconfirmed`. It is sent the peer URL of etcd, once that is known. */
+/** A message from the thread: the first has `proxy`, and each later one `unconfirmed`. The thread only receives the peer URL of etcd. */
 export interface GateMessage {
   readonly proxy?: string;
   readonly unconfirmed?: string;

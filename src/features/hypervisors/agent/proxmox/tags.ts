@@ -19,9 +19,7 @@ export function isAddressTag(tag: string): boolean {
   return tag.startsWith(PREFIX) && parseAddress(tag.slice(PREFIX.length))?.family === 4;
 }
 
-/**
- * Whether a node's agent writes tags. The setting is an empty file in /etc/pve, so that a node that joins can read it.
- */
+/** Whether a node's agent writes tags. The setting is an empty file in /etc/pve, so that a node that joins can read it. */
 export async function writesTags({ shared }: ProxmoxFiles, node: string): Promise<boolean> {
   return (await shared.read(node, 'setting', 'tags')) !== undefined;
 }

@@ -74,7 +74,7 @@ export class HostFeeds {
    * another DHCP server are included.
    */
   readonly #knownIdle = new Map<string, string>();
-  /** Identifies the state of the premises that all hosts share, as of the last time that every feed was checked. */
+  /** The `recoveryRevision` of the hosts when every feed was last checked. */
   #checkedRecovery: number | undefined;
   /** The subscription and the heartbeat timer are active only while there are feeds. */
   #subscription: FeedSubscription | undefined;
