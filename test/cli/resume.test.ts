@@ -264,6 +264,16 @@ describe('hosts without an agent', () => {
     assert.notEqual((await allocate('new')).ip, kept.ip);
   });
 
+  it('no longer keep the VMs that they have started from other hosts once they are retired', async (t) => {
+    const { admin, run } = await start(t);
+    const boot = (host: string) => admin.ip.allocate({ vm_id: '100', network: 'web', host });
+    const { ip } = await boot('hook1');
+    await assert.rejects(boot('hook2'), { code: 'host_mismatch' });
+
+    await run('host retire hook1 --force');
+    assert.equal((await boot('hook2')).ip, ip);
+  });
+
   it('give up their VMs without --force once they are retired, and can then be deleted', async (t) => {
     const { admin, offer, run } = await start(t);
     const listed = async () =>

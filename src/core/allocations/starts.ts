@@ -61,9 +61,10 @@ function runsOnItsHost(core: CoreState, scope: Scope, vmId: string, { host }: At
   );
 }
 
-/** A mark from before a loss does not count, because the stop may be among what was lost. */
-function isMarked({ roster }: CoreState, scope: Scope, { running_since }: Attributes): boolean {
-  return running_since !== undefined && running_since >= (roster.lostAt(realmOf(scope)) ?? -Infinity);
+/** A mark from before a loss does not count, because the stop may be among what was lost. Nor does one from before its host was retired. */
+function isMarked({ roster }: CoreState, scope: Scope, { running_since, host = '' }: Attributes): boolean {
+  if (running_since === undefined || running_since <= (roster.retiredAt(host) ?? -Infinity)) return false;
+  return running_since >= (roster.lostAt(realmOf(scope)) ?? -Infinity);
 }
 
 function otherHostError(vm_id: string, { host, migrating_to }: Attributes): PoolError {

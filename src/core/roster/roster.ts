@@ -115,6 +115,11 @@ export class Roster {
     return this.#retired.has(name);
   }
 
+  /** When a host was retired, in milliseconds since 1970. */
+  retiredAt(name: string): number | undefined {
+    return this.#retired.get(name)?.at;
+  }
+
   /** When the last loss that affects a realm was noticed, in milliseconds since 1970. */
   lostAt(realm: string): number | undefined {
     const times = [SITE_REALM, realm].flatMap((each) => this.#losses.get(each)?.at ?? []);
