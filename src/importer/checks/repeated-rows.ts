@@ -74,6 +74,10 @@ function repeats(row: Row, earlier: Row): boolean {
   const isSameSize = row.end_ip === earlier.end_ip && row.count === earlier.count;
   if (!isSameSize || !IDENTIFYING.every((field) => agree(row[field], earlier[field]))) return false;
 
+  // The earlier row's lease would free an address that this row may use for longer.
+  const isLeased = (earlier.expires_at ?? earlier.ttl) !== undefined;
+  if (isLeased && (row.expires_at !== earlier.expires_at || row.ttl !== earlier.ttl)) return false;
+
   // A table of DNS records may have the domain too.
   const isSameName = (a: string, b: string) => a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
   return namesOf(row).some((name) => namesOf(earlier).some((other) => isSameName(name, other)));

@@ -171,12 +171,14 @@ describe('a row that repeats an earlier row', () => {
     assert.deepEqual(await site.held('vm_id'), ['10.6.0.10 fir']);
   });
 
-  it('two names, two VMs, or two MACs at one address are a conflict', async (t) => {
+  it('two names, two VMs, two MACs, or a lease and a longer use at one address are a conflict', async (t) => {
     const site = await startSite(t);
     for (const file of [
       HOSTS + table('Hostname|IP', 'mail|10.6.0.10'),
       'vm_id,hostname,ip\na,web,10.6.0.10\nb,web,10.6.0.10',
       'hostname,ip,mac\nweb,10.6.0.10,52:54:00:00:06:10\nweb,10.6.0.10,52:54:00:00:06:11',
+      'hostname,ip,expires_at\nweb,10.6.0.10,2090-01-31\nweb,10.6.0.10,',
+      'vm_id,ip,ttl\nweb,10.6.0.10,60\nweb,10.6.0.10,86400',
     ]) {
       assert.deepEqual([(await site.tryImport(file)).code, await site.held()], [1, []], file);
     }
