@@ -28,7 +28,7 @@ export interface UnusedAddress {
  * This one search serves all formats.
  */
 export function findUnusedAddresses(rows: FileRows, known: readonly NetworkOfImport[]): UnusedAddress[] {
-  const { imported, vrfs } = surveyOf(rows);
+  const { imported, vrfs } = surveyOf(rows, known);
   const seen = new Set([...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr)));
   const found: UnusedAddress[] = [];
 
@@ -163,7 +163,7 @@ function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gatewa
 }
 
 /** Returns the addresses that the rows allocate, and the VRFs of the rows and of the file's networks. */
-function surveyOf({ allocations, networks }: FileRows) {
+function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOfImport[]) {
   const spans: Record<Range['family'], { first: bigint; last: bigint }[]> = { 4: [], 6: [] };
   const vrfs = new Set<unknown>();
   for (const index of networks.indexes()) {
@@ -171,10 +171,16 @@ function surveyOf({ allocations, networks }: FileRows) {
     if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
   }
 
+  // A row without a VRF is in that of the network that it names.
+  const named = new Set<unknown>();
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
     if (!isObject(row)) continue;
-    vrfs.add(row.vrf ?? DEFAULT_VRF);
+
+    const network = row.network ?? row.network_id ?? row.cidr;
+    if (row.vrf === undefined && network) named.add(network);
+    else vrfs.add(row.vrf ?? DEFAULT_VRF);
+
     const range = requestedRangeOf(row) ?? parseRange(String(row.ip ?? row.ip_address));
     if (!range) continue;
 
@@ -182,6 +188,10 @@ function surveyOf({ allocations, networks }: FileRows) {
     const previous = spans[range.family].at(-1);
     if (previous?.last === range.first - 1n) previous.last = range.last;
     else spans[range.family].push({ first: range.first, last: range.last });
+  }
+
+  for (const { id, name, cidr, vrf } of known) {
+    if ([id, name, formatCidr(cidr)].some((text) => named.has(text))) vrfs.add(vrf);
   }
 
   const imported: Record<Range['family'], Span[]> = { 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) };

@@ -90,6 +90,13 @@ describe('the addresses that an imported file shows as used', () => {
     assert.deepEqual(await site.keptFromVms('10.8.0.0/28'), [2, 8, 9, 10]);
   });
 
+  it('an address is reserved in the VRF of the network that the rows name', async (t) => {
+    const site = await start(t);
+    const { id } = await site.client.networks.add({ cidr: '10.7.0.0/28', gateway: 'first', vrf: 'blue', name: 'lab' });
+    await site.import('IP,network,Notes\n10.7.0.9,lab,its card has 10.7.0.2');
+    assert.deepEqual(await site.keptFromVms(id), [2, 9]);
+  });
+
   it('a row without an address gets none that the same file reserves', async (t) => {
     const site = await start(t);
     await site.import('DHCP 10.7.0.2-5\nvm_id,network,ip\nfir,10.7.0.0/28,\noak,10.7.0.0/28,10.7.0.6');
