@@ -89,6 +89,7 @@ function compile() {
     'ippool-agent.service',
     'ippool-backup.service',
     'ippool-backup.timer',
+    'ippool-checksum@.service',
     'ippool-dnsmasq@.service',
     'libvirt/hook.sh',
     'proxmox/hookscript.sh',
