@@ -9,7 +9,13 @@ import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { addressIn } from '../formats/spelling.ts';
 import type { Warn } from '../../base/input/file-error.ts';
 import { MAX_NETWORKS } from '../requests/batches.ts';
-import { describePlace, type FileRows, type ImpliedNetwork, type NetworkOfImport } from '../rows/file-rows.ts';
+import {
+  describePlace,
+  type FileRows,
+  type ImpliedNetwork,
+  type NetworkOfImport,
+  vrfAndCidrOf,
+} from '../rows/file-rows.ts';
 import { gatewayFinder, type GatewayGap, warnOfGateways } from './gateways.ts';
 import type { ImportClient } from '../requests/import-run.ts';
 import { suggestNetworks } from './missing-networks.ts';
@@ -38,11 +44,11 @@ export class KnownNetworks {
     const { networks } = this.#rows;
     if (networks.indexes().length === 0) return;
     const known = await this.#all();
-    const existing = new Map(known.filter(({ id }) => id !== undefined).map((each) => [keyOf(each), each]));
+    const existing = new Map(known.filter(({ id }) => id !== undefined).map((each) => [vrfAndCidrOf(each), each]));
     for (const network of known) {
       const { index, cidr, ranges = [] } = network;
       if (index === undefined || ranges.length > 0) continue;
-      const stored = existing.get(keyOf(network));
+      const stored = existing.get(vrfAndCidrOf(network));
       const listed = addressIn(String(network.gateway));
       if (stored && listed !== undefined && listed !== stored.gateway) this.#addGap(stored, listed);
       const gateway =
@@ -140,11 +146,11 @@ export class KnownNetworks {
 
   /** Adds a gap for each new network that has no gateway, unless its row says `none` or the network has a gap already. */
   #addMissingGateways(known: readonly NetworkOfImport[], { refused }: Totals): void {
-    const settled = new Set([...known.filter(({ id }) => id !== undefined), ...this.#gaps].map(keyOf));
+    const settled = new Set([...known.filter(({ id }) => id !== undefined), ...this.#gaps].map(vrfAndCidrOf));
     const refusedLines = new Set(refused.filter(({ list }) => list === 'networks').map(({ line }) => line));
     for (const network of known) {
       const { index, gateway } = network;
-      if (index === undefined || gateway !== undefined || settled.has(keyOf(network))) continue;
+      if (index === undefined || gateway !== undefined || settled.has(vrfAndCidrOf(network))) continue;
       if (!refusedLines.has(this.#rows.networks.lineOf(index))) this.#addGap(network);
     }
   }
@@ -257,10 +263,6 @@ export class KnownNetworks {
       return cidr ? { ...origin, name, cidr, vrf: row.vrf ?? DEFAULT_VRF, gateway, vlan, ranges } : [];
     });
   }
-}
-
-function keyOf({ cidr, vrf = DEFAULT_VRF }: Pick<NetworkOfImport, 'cidr' | 'vrf'>): string {
-  return `${String(vrf)} ${formatCidr(cidr)}`;
 }
 
 function hasAddressIn({ ranges = [] }: NetworkOfImport, cidr: Cidr): boolean {

@@ -9,7 +9,7 @@ import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { saysInUse } from '../columns/cells.ts';
 import { type PossibleRange, rangesInCells, rangesInText } from '../columns/range-ends.ts';
-import type { FileRows, NetworkOfImport } from '../rows/file-rows.ts';
+import { type FileRows, type NetworkOfImport, vrfAndCidrOf } from '../rows/file-rows.ts';
 import { requestedRangeOf } from './overlapping-rows.ts';
 
 /** The end of a word that would pass for the first group of the IPv6 address after it, as in `card:fd00::5`. */
@@ -75,15 +75,10 @@ function networksAround(
     return cidr.family === family && spans.some((span) => span.first <= last && first <= span.last);
   });
   // A network that both the service and the file have is known twice, and the stored one comes first.
-  const distinct = overlapping.filter(
-    (network, index) => overlapping.findIndex((each) => isSameNetwork(each, network)) === index,
-  );
+  const keys = overlapping.map(vrfAndCidrOf);
+  const distinct = overlapping.filter((network, index) => keys.indexOf(vrfAndCidrOf(network)) === index);
   const meant = distinct.filter(({ vrf }) => vrfs.has(vrf));
   return meant.length > 0 ? meant : distinct;
-}
-
-function isSameNetwork(a: NetworkOfImport, b: NetworkOfImport): boolean {
-  return a.vrf === b.vrf && formatCidr(a.cidr) === formatCidr(b.cidr);
 }
 
 function isInOneNetwork({ ends }: PossibleRange, known: readonly NetworkOfImport[]): boolean {
@@ -98,12 +93,11 @@ function* unappliedSettingsOf(
   known: readonly NetworkOfImport[],
 ): Generator<Mention> {
   if (!wholeText) return;
-  const keyOf = ({ vrf, cidr }: NetworkOfImport) => `${String(vrf)} ${formatCidr(cidr)}`;
-  const stored = new Set(known.filter(({ id }) => id !== undefined).map(keyOf));
+  const stored = new Set(known.filter(({ id }) => id !== undefined).map(vrfAndCidrOf));
 
   for (const network of known) {
     const { index } = network;
-    const row = index !== undefined && stored.has(keyOf(network)) ? networks.at(index) : undefined;
+    const row = index !== undefined && stored.has(vrfAndCidrOf(network)) ? networks.at(index) : undefined;
     if (isObject(row)) yield* mentionsIn(networks.lineOf(index ?? 0), JSON.stringify([row.gateway, row.excluded]));
   }
 }

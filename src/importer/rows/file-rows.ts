@@ -4,6 +4,7 @@ import type { Mention } from '../formats/mentions.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import type { Range } from '../../base/net/range.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { RowList } from './row-list.ts';
 import type { RefusedRow, RowNote } from '../requests/totals.ts';
 
@@ -46,6 +47,11 @@ export interface NetworkOfImport {
   readonly gateway: unknown;
   /** The ranges of a point-to-point network. Its CIDR may be much wider than they are, and cover the networks of other VRFs. */
   readonly ranges?: readonly Range[];
+}
+
+/** Returns a key that is the same for a stored network and for the file's row of it. */
+export function vrfAndCidrOf({ cidr, vrf = DEFAULT_VRF }: Pick<NetworkOfImport, 'cidr' | 'vrf'>): string {
+  return `${String(vrf)} ${formatCidr(cidr)}`;
 }
 
 /** A row of the file that may be the router of a network whose gateway is missing or different. */
