@@ -15,8 +15,8 @@ const STREAM_TYPE = 'text/event-stream';
 type Listener = (activity: Activity | undefined) => void;
 
 /**
- * The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. It is no EventSource, because
- * that cannot send the session's key.
+ * The stream of server-sent events in which the service summarizes changes. It reconnects until it is closed. It uses `fetch`, because an
+ * EventSource cannot send the session's key.
  */
 export class LiveConnection {
   /** Resolves when the first attempt to connect has succeeded, failed, or taken too long. */

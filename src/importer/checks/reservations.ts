@@ -84,7 +84,7 @@ function isToReserve(rows: FileRows, { mention, text }: UnusedAddress, choice: R
   return choice !== 'addresses' && (!isFree || saysInUse([mention.text]));
 }
 
-/** Drops whatever lies inside a wider range. The widest come first, so that the others do not split their reservations. */
+/** Drops the addresses and ranges inside a wider range. The widest ranges come first, so that no narrower one splits their reservations. */
 function withoutCovered(all: readonly InNetwork[]): InNetwork[] {
   const sizeOf = ({ mention: { range } }: InNetwork) => range.last - range.first;
   const covers = (outer: Range, inner: Range) => outer.first <= inner.first && inner.last <= outer.last;

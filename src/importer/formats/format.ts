@@ -1,6 +1,6 @@
 /*
- * This folder reads the files that users bring, without any knowledge of the pool. decode.ts turns bytes into text, and `textFormatOf` in
- * this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
+ * This folder reads the files that users bring, without any knowledge of the pool. base/input/decode.ts turns bytes into text, and
+ * `textFormatOf` in this file recognizes the format from the content. A CSV file (csv.ts), a workbook (workbook.ts), or a printed table
  * (printed-table.ts) becomes an `InputTable` of rows, and columns.ts maps its headings to fields. hosts/ reads the static hosts of DHCP
  * servers and similar files. spelling.ts and date.ts normalize values, and mentions.ts finds addresses in free text.
  */

@@ -77,6 +77,7 @@ export class FileRows {
   readonly allocations = new RowList();
   /** The ranges to reserve; see checks/reservations.ts. */
   readonly reservations = new RowList();
+  /** The notes that report those reservations. */
   readonly reserved: RowNote[] = [];
   readonly leftOut: RowNote[] = [];
   /** The rows that are imported with changes. */
@@ -111,9 +112,9 @@ export class FileRows {
   readonly vlans = new RowList();
   /** The addresses in titles, skipped tables, and options. Unlike the rest of the text, they may give a network its gateway. */
   readonly mentions: Mention[] = [];
-  /** The addresses of DHCP servers, and of rows that may be left out. They are in use, however many they are. */
+  /** The dynamic ranges of DHCP servers, and the addresses of rows that may be left out. They count as in use even if they fill a network. */
   readonly inUse: Mention[] = [];
-  /** Those that are the ranges of DHCP servers, each with the note that applies unless it is reserved. */
+  /** The dynamic ranges in `inUse`, each with the note to show if it is not reserved. */
   readonly dynamicRanges = new Map<Mention, RowNote>();
   /** The addresses that unread-settings.ts has found in columns. The text of each is its heading. */
   readonly unreadSettings: (Mention & { readonly column: InputColumn })[] = [];

@@ -132,7 +132,7 @@ function EditTenant({ client, tenant, onClose }: EditProps) {
     ...quotas,
   };
   const refuseTaken = async () => {
-    // The API would silently replace an existing tenant with the same name.
+    // The API would silently change an existing tenant with the same name.
     if (tenant.name === '' && (await client.tokens.tenants()).some((each) => each.name === body.name)) {
       throw new Error(`The tenant ${body.name} already exists: edit it, or choose another name`);
     }

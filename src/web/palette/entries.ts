@@ -29,7 +29,7 @@ export function matching(entries: readonly PaletteEntry[], text: string): Palett
 
 /**
  * Searches networks, VMs, allocations that have no VM, and unrecorded devices. A list that is cut ends with a link to all its matches.
- * Whatever has exactly that name comes first, because Enter opens the first entry.
+ * An exact match comes first, because Enter opens the first entry.
  */
 export async function findEntries(client: Client, search: string): Promise<PaletteEntry[]> {
   const [networks, vms, allocations, { devices = [] }] = await Promise.all([

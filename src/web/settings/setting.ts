@@ -80,6 +80,7 @@ export function fieldProblemOf(setting: FormSetting, text: string): string | und
 function valueOf({ kind, empty, unit, isDecimal }: FormSetting, text: string): unknown {
   if (kind === 'flag') return text === 'true';
   if (text === '') return empty ?? null;
+
   const lines = text.split('\n').filter((line) => line.trim() !== '');
   switch (kind) {
     case 'number':

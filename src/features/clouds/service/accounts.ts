@@ -45,7 +45,11 @@ export class Accounts {
     return found;
   }
 
-  /** Adds an account, or replaces all of its fields. @param amend gives an existing account its fields instead of `spec` */
+  /**
+   * Adds an account, or replaces all of its fields.
+   *
+   * @param amend derives the fields of an existing account from its present ones, and is then used instead of `spec`
+   */
   async set(scope: Scope, spec: AccountSpec, amend?: (known: AccountSet) => AccountSpec): Promise<AccountSet> {
     requireWholeSite(scope, 'accounts');
     const { installation, changes } = this.#core;

@@ -18,7 +18,7 @@ export interface RenumberingCommit {
 
 export const NO_STEP = { events: [], also: [] } as const;
 
-/** The reason of the reservations that an abort leaves. It identifies them, so it must never change. */
+/** The reason of the reservations that an abort leaves. */
 const ABORTED = 'From an aborted renumbering; the guest may already be using it';
 
 interface Start {
