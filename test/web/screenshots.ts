@@ -36,8 +36,13 @@ async function take(name: string, url: string, selectors: readonly string[]): Pr
     if (path === undefined) continue;
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize(size);
+    // The manual shows the whole page, and the sidebar is only as high as the window.
+    if (reviewFolder === undefined) {
+      const height = await page.evaluate<number>('document.documentElement.scrollHeight');
+      await page.setViewportSize({ ...size, height });
+    }
     await page.waitForTimeout(500); // maps and charts are drawn again
-    await page.screenshot({ path, fullPage: reviewFolder === undefined });
+    await page.screenshot({ path });
   }
   await page.close();
   if (problems.length > 0) process.stderr.write(`${name}: ${problems.join(', ')}\n`);
