@@ -48,6 +48,28 @@ describe('ippool token', () => {
     assert.deepEqual(await Promise.all([first, second, third].map(statusOf)), [401, 401, 200]);
   });
 
+  it('token list shows --own, and token revoke names the tokens that the revoked one has created', async (t) => {
+    const server = await startService();
+    t.after(() => server.stop());
+    const as = (secret: string, line: string) =>
+      ippool(`token ${line}`.split(' '), { env: { IPPOOL_SERVER: server.url, IPPOOL_TOKEN: secret } });
+    const create = async (secret: string, line: string) => (await as(secret, `create ${line} -q`)).stdout.trim();
+    const root = await create('', 'root --role admin');
+    const anna = await create(root, 'anna --role admin');
+    await create(anna, 'spare --role admin');
+    await create(anna, 'hv-7 --role allocator --own');
+    await create(anna, 'ci --role viewer');
+
+    const { stdout } = await as(root, 'list');
+    assert.match(stdout, / Own\n/);
+    assert.deepEqual(stdout.match(/^\S+(?= .* yes$)/gm), ['hv-7']);
+
+    const { code, stderr } = await as(root, 'revoke anna ci');
+    assert.equal(code, 0);
+    assert.match(stderr, /^Warning: .* anna .*: (?=.*spare \(admin\))(?=.*hv-7 \(allocator\))(?!.*ci \().*\n$/);
+    assert.equal((await as(root, 'revoke spare')).stderr, '');
+  });
+
   it("a rotation to a given secret can be repeated, but cannot take another token's secret", async (t) => {
     const server = await startService();
     t.after(() => server.stop());

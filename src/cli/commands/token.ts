@@ -45,6 +45,7 @@ const TOKENS: ListLayout<Token> = {
     ...quotaColumns(5),
     { name: 'created_by', head: 'Created by', rank: 7, cell: ({ created_by }) => created_by },
     { name: 'id', head: 'ID', rank: 8, cell: ({ id }) => id },
+    { name: 'own', head: 'Own', rank: 3, cell: ({ own }) => (own ? 'yes' : '') },
   ],
 };
 
@@ -147,11 +148,33 @@ export const tokenRevoke: Command = {
   examples: ['token revoke hv-7'],
   run: async (context) => {
     const { tokens } = await context.client();
-    return removeEach(context, ['Token', 'revoked'], () =>
-      Promise.resolve(context.input.operands.map((name) => ({ name, remove: () => tokens.revoke(name) }))),
-    );
+    // List them first, because the caller's own token may be among the revoked. The list serves only a warning, so it may fail.
+    const before = await tokens.list().catch(() => []);
+
+    const revoked: string[] = [];
+    const removals = context.input.operands.map((name) => ({
+      name,
+      remove: () => tokens.revoke(name).then(() => revoked.push(name)),
+    }));
+    const code = await removeEach(context, ['Token', 'revoked'], () => Promise.resolve(removals));
+    warnOfCreatedTokens(context.out, before, revoked);
+    return code;
   },
 };
+
+/** Whoever had a revoked token may know the secrets of the tokens that it has created. @param revoked names or IDs */
+function warnOfCreatedTokens(out: Context['out'], all: readonly Token[], revoked: readonly string[]): void {
+  const isRevoked = ({ name, id }: Token) => revoked.includes(name) || revoked.includes(id);
+  for (const { name } of all.filter(isRevoked)) {
+    const created = all.filter((token) => token.created_by === name && !isRevoked(token));
+    if (created.length === 0) continue;
+
+    const names = created.map((token) => `${token.name} (${token.role})`).join(', ');
+    out.warn(
+      `The tokens that ${name} has created are not revoked: ${names}. Rotate or revoke them if you no longer trust ${name}`,
+    );
+  }
+}
 
 async function show(
   token: Token & { readonly secret: string },
