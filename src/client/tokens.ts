@@ -35,6 +35,14 @@ export class TokensClient {
     );
   }
 
+  /** Returns the name of the token that has this secret. Only the console's route tells that. @internal */
+  async nameOf(secret: string): Promise<string | undefined> {
+    const session = await this.#transport.follow('GET', '/login/session', undefined, {
+      Authorization: `Bearer ${secret}`,
+    });
+    return (session as { readonly actor: string | null }).actor ?? undefined;
+  }
+
   tenants(): Promise<Tenant[]> {
     return this.#transport.json('GET /api/v1/tenants');
   }

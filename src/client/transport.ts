@@ -158,9 +158,10 @@ export class Transport {
     return value as ResultOf<Id>;
   }
 
-  /** Sends a request that the service has described, such as a step of a recommendation. @throws ApiError, Unreachable */
-  async follow(method: string, path: string, body: unknown, headers: Record<string, string> = {}): Promise<void> {
-    await this.#request({ method, path }, { body, headers });
+  /** Sends a request that is not named by an operation's ID, such as a step of a recommendation. @throws ApiError, Unreachable */
+  async follow(method: string, path: string, body: unknown, headers: Record<string, string> = {}): Promise<unknown> {
+    const { value } = await this.#request({ method, path }, { body, headers });
+    return value;
   }
 
   /** Gets an object with its ETag. @throws ApiError, Unreachable @internal */

@@ -179,6 +179,29 @@ describe('a command with a login', () => {
     );
   });
 
+  it('a login follows the rotation of its own token, and ignores that of another token', async () => {
+    const admin = loggedIn();
+    const secretOf = async (env: Record<string, string>, line: string) =>
+      (await ippool(`token ${line} --quiet`.split(' '), { env })).stdout.trim();
+    const first = await secretOf(admin, 'create anna --role admin');
+    const env = loggedIn({ token: first });
+
+    await secretOf(admin, 'create ci --role viewer');
+    await secretOf(env, 'rotate ci');
+    assert.equal(readLogin(env)?.token, first);
+
+    for (const [variables, line] of [
+      [{}, 'rotate anna'],
+      [{}, 'rotate anna --grace 1h'],
+      [{ IPPOOL_TOKEN: token }, 'rotate anna'],
+    ] as const) {
+      const secret = await secretOf({ ...env, ...variables }, line);
+      assert.equal(readLogin(env)?.token, secret, line);
+    }
+    assertEnds(await ippool(['token', 'rotate', 'anna'], { env }), 0, `Saved the new secret in ${loginPath(env)}`);
+    assertEnds(await ippool(['token', 'list'], { env }), 0, 'anna');
+  });
+
   it('a command does not advise starting a new service when the logged-in service is down', async () => {
     const server = `unix:${folder}/missing.sock`;
     assertEnds(await ippool(['list', '--server', server]), 3, 'ippool serve');

@@ -127,14 +127,20 @@ export const tokenRotate: Command = {
     QUIET,
   ],
   examples: ['token rotate hv-7 --grace 1h'],
-  run: async ({ input, out, client }) => {
+  run: async (context) => {
+    const { input, out, client } = context;
     const grace = input.seconds('grace');
     const { operand: name = '' } = input;
 
     const service = await client();
+    const { prepareSavedSecrets } = await import('../connect/saved-secrets.ts');
+    const updateSavedSecrets = await prepareSavedSecrets(context);
+
     const rotate = (secret: string) =>
       orForOlderService(service, service.tokens.rotate(name, grace, secret), () => service.tokens.rotate(name, grace));
-    return show(await withOwnSecret(out, newSecret(), rotate), 'rotated', input, out);
+    const token = await withOwnSecret(out, newSecret(), rotate);
+    updateSavedSecrets(token);
+    return show(token, 'rotated', input, out);
   },
 };
 

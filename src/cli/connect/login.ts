@@ -54,7 +54,7 @@ export function usableLogin(env: NodeJS.ProcessEnv): SavedLogin | undefined {
 }
 
 /** Replaces the login, in a file that only this user can read. @returns its path @throws PoolError `usage` */
-export function saveLogin({ server, token, ca, cert_file, key_file }: LoginDetails, env: NodeJS.ProcessEnv): string {
+export function saveLogin(login: LoginDetails, env: NodeJS.ProcessEnv): string {
   const path = loginPath(env);
   if (path === undefined) {
     throw new PoolError('usage', 'There is no folder for the login: set HOME or XDG_CONFIG_HOME to an absolute path');
@@ -62,9 +62,18 @@ export function saveLogin({ server, token, ca, cert_file, key_file }: LoginDetai
   change(path, () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     rmSync(nodesPathOf(path), { force: true });
-    writeSetupFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
+    writeLogin(path, login);
   });
   return path;
+}
+
+/** Unlike {@link saveLogin}, it keeps the nodes that the login has learned. @throws Error from the file system */
+export function replaceLoginToken(login: SavedLogin, token: string): void {
+  writeLogin(login.path, { ...login, token });
+}
+
+function writeLogin(path: string, { server, token, ca, cert_file, key_file }: LoginDetails): void {
+  writeSetupFile(path, jsonText({ version: VERSION, server, token, ca, cert_file, key_file }), 0o600);
 }
 
 /** @returns the path of the removed file, or undefined if there was no login @throws PoolError `usage` */

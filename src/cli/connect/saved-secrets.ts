@@ -1,0 +1,70 @@
+// Keeps the user's login, and the admin token that setup has saved, working when their token is rotated.
+import type { NewToken } from '../../api/schemas/tokens.ts';
+import type { Context } from '../command.ts';
+import { writeSetupFile } from '../setup/files.ts';
+import { ADMIN_TOKEN_PATH, savedSecretIn } from '../setup/server/admin.ts';
+import { replaceLoginToken } from './login.ts';
+import { targetOf } from './target.ts';
+
+interface SecretFile {
+  readonly path: string;
+  readonly secret: string;
+  readonly save: (secret: string) => void;
+  readonly advice?: string;
+}
+
+/**
+ * Finds out to which tokens the saved secrets belong. Call it before a rotation, while the service still knows them.
+ *
+ * @returns a function that saves a token's new secret wherever its old one was
+ */
+export async function prepareSavedSecrets(context: Context): Promise<(rotated: NewToken) => void> {
+  const { out, client } = context;
+  const { tokens } = await client();
+  const names = new Map<SecretFile, string | undefined>();
+  for (const file of secretFilesOf(context)) names.set(file, await tokens.nameOf(file.secret).catch(() => undefined));
+
+  return ({ name, secret }) => {
+    for (const [{ path, save, advice = '' }, owner] of names) {
+      if (owner === undefined) out.warn(`If the secret in ${path} was that of ${name}, replace it with the new one`);
+      if (owner !== name) continue;
+
+      try {
+        save(secret);
+        if (!out.isJson) out.note(`Saved the new secret in ${path}. ${advice}`.trimEnd());
+      } catch (error) {
+        out.warn(`${path} still has the old secret: ${(error as Error).message}`);
+      }
+    }
+  };
+}
+
+/** Returns only the files whose secret is known to be for this service, because another service must never receive it. */
+function secretFilesOf({ input, env }: Context): SecretFile[] {
+  const { db, login, token } = targetOf(input.flags, env);
+  if (db !== undefined) return [];
+
+  const files: SecretFile[] = [];
+  if (login?.token !== undefined) {
+    files.push({ path: login.path, secret: login.token, save: (secret) => replaceLoginToken(login, secret) });
+  }
+
+  const admin = readableAdminSecret();
+  if (admin !== undefined && [token, login?.token].includes(admin)) {
+    files.push({
+      path: ADMIN_TOKEN_PATH,
+      secret: admin,
+      save: (secret) => writeSetupFile(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600),
+      advice: 'Copy that file again, with a new backup, to where you keep your copies.',
+    });
+  }
+  return files;
+}
+
+function readableAdminSecret(): string | undefined {
+  try {
+    return savedSecretIn(ADMIN_TOKEN_PATH);
+  } catch {
+    return undefined; // only root can read it
+  }
+}
