@@ -179,6 +179,20 @@ describe('a command with a login', () => {
     );
   });
 
+  it('doctor checks the service of the login, unless its flags describe a service on this machine', async () => {
+    const env = loggedIn();
+    const { stdout } = await ippool(['doctor'], { env });
+    assert.ok(stdout.includes(`${service.url}, version `), stdout);
+
+    const socket = join(folder, 'own.sock');
+    assertEnds(await ippool(['doctor', '--memory', '--socket', socket], { env }), 0, `responds at unix:${socket}`);
+
+    const server = `unix:${folder}/missing.sock`;
+    const down = await ippool(['doctor'], { env: loggedIn({ server }) });
+    assert.ok(down.stdout.includes(`nothing responds at ${server}`), down.stdout);
+    assert.doesNotMatch(down.stdout, /ippool setup/);
+  });
+
   it('a login follows the rotation of its own token, and ignores that of another token', async () => {
     const admin = loggedIn();
     const secretOf = async (env: Record<string, string>, line: string) =>

@@ -29,7 +29,7 @@ import { serveFlags } from '../flags/serve-flags.ts';
 import { autoCaOf, isThisService } from '../setup/server/endpoint.ts';
 import { usableLogin } from '../connect/login.ts';
 import { withLocalNames } from '../connect/node-names.ts';
-import { targetOf } from '../connect/target.ts';
+import { chosenBy, targetOf } from '../connect/target.ts';
 import { checkBackups, checkNightlyBackups } from './backups.ts';
 import { checkCertificates, checkServed, servedCertificate } from './certificates.ts';
 import { type CheckList, lazily, runChecks } from './check.ts';
@@ -65,10 +65,11 @@ export async function checksOf(input: Raw, ownEnv: NodeJS.ProcessEnv, url?: stri
   const now = () => Date.now();
   const isHypervisor = existsSync(DEFAULT_SETTINGS_FILE);
   const own = lazily(() => ownServiceOf(typeof variables === 'string' ? variables : undefined, flags, ownEnv));
-  const isNamed = () => (server ?? setIn(own().env, 'IPPOOL_SERVER')) !== undefined;
+  // On a machine without a service of its own, doctor checks the service that the agent uses, or else that of the login.
+  const named = lazily(() => server ?? (own().exists || isHypervisor ? undefined : loginServerOf(own().env)));
+  const isNamed = () => (named() ?? setIn(own().env, 'IPPOOL_SERVER')) !== undefined;
   const client = lazily(async () => {
-    // On a hypervisor without a service of its own, doctor checks the service that the agent uses.
-    const target = own().exists || isNamed() || !isHypervisor ? { server, cacert } : await agentsTarget();
+    const target = own().exists || isNamed() || !isHypervisor ? { server: named(), cacert } : await agentsTarget();
     return clientOf({ ...target, token }, own().config, own().env);
   });
   const served = lazily(async () => servedCertificate(url ?? (await client()).server, TIMEOUT_MS));
@@ -170,6 +171,11 @@ function ownServiceOf(file: string | undefined, flags: Raw, ownEnv: NodeJS.Proce
 /** Keeps a finding from changing the exit code. Scripts rely on doctor failing over backups only if they pass --backups. */
 function asHint(finding: Diagnosis): Diagnosis {
   return finding.level === 'ok' ? finding : { ...finding, level: 'unknown' };
+}
+
+/** Returns the server of the user's login, unless a variable chooses the service. */
+function loginServerOf(env: NodeJS.ProcessEnv): string | undefined {
+  return chosenBy({}, env) === undefined ? usableLogin(env)?.server : undefined;
 }
 
 /** Returns the flags for the service that this host's agent uses. If the agent has several nodes, a ready one is preferred. */

@@ -13,7 +13,11 @@ export const doctor: Command = {
       completes: 'file',
       help: "File with the service's variables (default under systemd: /etc/default/ippool)",
     },
-    { name: 'server', kind: 'text', help: 'URL or unix:PATH of the service (default: where serve would listen)' },
+    {
+      name: 'server',
+      kind: 'text',
+      help: 'URL or unix:PATH of the service (default: the one on this machine, or your login)',
+    },
     { name: 'cacert', kind: 'text', completes: 'file', help: 'PEM file with the CA certificate of an HTTPS service' },
     { name: 'token', kind: 'text', help: 'Admin token, to check for expiring tokens; prefer IPPOOL_TOKEN' },
     { name: 'json', kind: 'switch', help: 'Print results and errors as JSON' },
