@@ -42,6 +42,24 @@ describe('ippool backup', () => {
     assert.match((await ippool(['restore', file, '--dry-run'])).stdout, /^\S+ is sound:\n/);
   });
 
+  it('restore --dry-run refuses a folder whose copy of the admin token does not fit the newest backup', async () => {
+    const db = join(dir, 'drill');
+    const copies = join(dir, 'drill-copies');
+    mkdirSync(copies);
+    const copyToken = async (line: string) =>
+      writeFileSync(join(copies, 'admin.token'), (await ippool([...line.split(' '), '-q', '--db', db])).stdout);
+    const drill = () => ippool(['restore', copies, '--dry-run']);
+
+    await copyToken('token create admin --role admin');
+    await ippool(['backup', copies, '--db', db]);
+    assert.match((await drill()).stdout, /is sound:\n/);
+
+    await copyToken('token rotate admin');
+    const { code, stdout, stderr } = await drill();
+    assert.deepEqual([code, stdout], [1, '']);
+    assert.match(stderr, /admin\.token is not an admin token of /);
+  });
+
   it('backup leaves an older file intact if the service is down or the disk is full', async () => {
     const file = join(dir, 'kept.gz');
     writeFileSync(file, 'older');

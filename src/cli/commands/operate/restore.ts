@@ -1,8 +1,10 @@
 import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { describeAwaited, firstFew, type WaitReasons, waitRemedyOf } from '../../../base/wait-words.ts';
 import { nodeStateIn } from '../../../config/node-folder.ts';
+import type { LoadedBackup } from '../../../server/migration/restore.ts';
 import { DATABASES } from '../../backup/source.ts';
 import type { Command } from '../../command.ts';
 import { databaseConfigOf, NODE_FLAGS, databaseNameOf, type DataLocation, locationsOf } from '../../flags/database.ts';
@@ -101,6 +103,7 @@ export const restore: Command = {
       if (place?.kind === 'folder') await refuseNodeFolder(place.value, file === path ? file : 'FILE');
       const loaded = await loadBackup(path, emptyReducers(), file);
       const { head, counts, summary } = loaded;
+      if (!place) await refuseStaleAdminToken(named, file, loaded);
 
       const readAccess = async (name: string, laterPath: string) => {
         const copy = await loadBackup(laterPath, emptyReducers(), name);
@@ -149,6 +152,19 @@ export const restore: Command = {
     });
   },
 };
+
+/** Tests the admin token in a folder of copies as `setup server --restore` will, so that a rotation shows before the recovery. */
+async function refuseStaleAdminToken(folder: string, file: string, { reducers }: LoadedBackup): Promise<void> {
+  const copy = join(folder, 'admin.token');
+  if (!existsSync(copy)) return;
+
+  const { ADMIN_TOKEN_PATH, savedSecretIn } = await import('../../setup/server/admin.ts');
+  const { siteFactsOf } = await import('../../../server/wiring/backup-facts.ts');
+  if (siteFactsOf(reducers, Date.now()).isAdmin(savedSecretIn(copy) ?? '')) return;
+
+  const text = `The backup is readable, but ${copy} is not an admin token of ${basename(file)}, so a recovery would be refused. If the token was rotated, copy a new backup and the current secret, normally in ${ADMIN_TOKEN_PATH}`;
+  throw new PoolError('precondition_failed', text);
+}
 
 /** Says what happens to new VMs once the server runs. @param created when the backup was made */
 function hintsOn(created: string, wait: WaitReasons | undefined): string[] {
