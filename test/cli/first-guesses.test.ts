@@ -129,6 +129,14 @@ describe('a first guess', () => {
       assert.match(await onTerminal('search 10.1.0.11'), /\nweb1 +10\.1\.0\.11 /);
     });
 
+    it('ippool address labels each row of the history', async () => {
+      await output('allocate earlier -n lan --ip 10.1.0.202');
+      await output('release 10.1.0.202');
+      await output('allocate later -n lan --ip 10.1.0.202');
+      assert.match(await output('address 10.1.0.202'), /\n {2}History: .*: later\n {2}History: .*: earlier\n$/);
+      await output('release 10.1.0.202');
+    });
+
     it("ippool history shows a VM's last hypervisor in a terminal, also after the release, and adds no column to a pipe", async () => {
       await output('vm set passing -n lan --ip 10.1.0.201 --mac auto --host hv1');
       assert.match(await onTerminal('history passing'), / Host .*\n.* hv1 /);

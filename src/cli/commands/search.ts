@@ -101,8 +101,8 @@ async function factsAbout(
     ],
     ...facts.filter(([name]) => name !== 'IP'),
     ['Free instead', alternatives.join(', ')],
-    ...history.map((tenure, at): [string, string] => [
-      at === 0 ? 'History' : ' '.repeat(at),
+    ...history.map((tenure): [string, string] => [
+      'History',
       `${tenure.from} to ${tenure.until ?? 'now'}: ${ownerOf(tenure)}`,
     ]),
   ];
