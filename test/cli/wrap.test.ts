@@ -11,7 +11,7 @@ describe('wrap', () => {
 
   it("a firewall's command stays on one line, because its first words alone would open every port", () => {
     const command =
-      'ufw allow in on br0 to any port 67 proto udp && ufw allow in on br0 from 10.1.0.0/24 to any port 53';
+      'ufw prepend allow in on br0 to any port 67 proto udp && ufw prepend allow in on br0 from 10.1.0.0/24 to any port 53';
     for (const fill of [wrap, wrapAdvice]) {
       assert.equal(
         fill(`if guests get no lease or no DNS: ${command}`, 0, 25),

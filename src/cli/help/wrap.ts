@@ -2,7 +2,7 @@
 const SHORTEST = 20;
 
 /** Matches a firewall's command, which ends its text. It is never broken, because a pasted first line could open every port. */
-const FIREWALL_COMMAND = String.raw`\s*(?:ufw (?:allow|route) |firewall-cmd --|iptables -I ).*`;
+const FIREWALL_COMMAND = String.raw`\s*(?:ufw (?:prepend|route) |firewall-cmd --|iptables -I ).*`;
 
 /**
  * Breaks a text between words, so that help fits a terminal.

@@ -143,17 +143,21 @@ describe("the check of a host's firewall", { skip }, () => {
     const { run, ask, finds } = await startHost(t);
     await run(`cp layers/root/usr/share/ufw/{iptables/*.rules,ufw.conf} layers/root/etc/ufw
       sed -i /^IPT_SYSCTL/d layers/root/etc/default/ufw
-      ufw logging off; ufw --force enable`);
+      ufw logging off; ufw deny 53; ufw route deny in on br0; ufw --force enable`);
     await run(await finds(/^problem br0: guests get no lease and no DNS, because ufw blocks ports 67 and 53$/));
+    await finds(/^ok /);
     await run((await ask('--port 8080')).replace(/^Open TCP port 8080 .* to every address: /, ''));
-    assert.deepEqual((await run('ufw show added')).match(/(?<=^ufw allow ).*/gm)?.sort(), [
+    const added = await run('ufw show added');
+    assert.match(added, /allow 8080.*deny 53/s, 'the first rule that matches wins');
+    assert.deepEqual(added.match(/(?<=^ufw allow ).*/gm)?.sort(), [
       '8080/tcp',
       'in on br0 from 10.20.0.0/24 to any port 53',
       'in on br0 from fd00:20::/64 to any port 53',
       'in on br0 to any port 547 proto udp',
       'in on br0 to any port 67 proto udp',
     ]);
-    await run(bridgeNetfilter(1));
+    // A rule against port 53 would leave the test of forwarding undecided.
+    await run(`${bridgeNetfilter(1)}; ufw delete deny 53`);
     await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
     await run(natRules('iptables-nft'));
     await finds(/^ok .*NAT/, NAT);
@@ -174,7 +178,8 @@ describe("the check of a host's firewall", { skip }, () => {
       '10.20.0.0/24',
       'fd00:20::/64',
     ]);
-    await run(bridgeNetfilter(1));
+    // Like a zone that the site has created, this one now does not forward between its own interfaces.
+    await run(`${bridgeNetfilter(1)}; firewall-cmd --remove-forward`);
     await run(await finds(/^problem br0: bridged traffic is dropped.*$/));
     await finds(/^ok /);
     assert.equal(await run('firewall-cmd --list-ports'), '4444/tcp 8080/tcp\n', 'the temporary rule stays');

@@ -1,4 +1,5 @@
-// Tells the user how to let traffic through the firewall that is active. ippool never runs these commands.
+// Tells the user how to let traffic through the firewall that is active. ippool never runs these commands. Those for ufw
+// put their rule first, because an earlier rule that denies the traffic would prevail.
 import { overlaps, parseCidr } from '../../../base/net/cidr.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import type { Programs } from '../../setup/programs.ts';
@@ -40,7 +41,7 @@ export async function guestAccessAdvice(
         ...dhcp.map(({ port }) => `to any port ${port} proto udp`),
         ...subnets.map((subnet) => `from ${subnet} to any port 53`),
       ]
-        .map((rule) => `ufw allow in on ${shellWord(bridge)} ${rule}`)
+        .map((rule) => `ufw prepend allow in on ${shellWord(bridge)} ${rule}`)
         .join(' && ');
     case 'firewalld': {
       const dnsRules = subnets.map(
@@ -66,10 +67,11 @@ export async function guestAccessAdvice(
 export function bridgedTrafficAdvice(name: string, rules: string): string {
   const bridge = shellWord(name);
   const frontend = frontendOf(rules);
-  if (frontend === 'ufw') return `ufw route allow in on ${bridge} out on ${bridge}`;
+  if (frontend === 'ufw') return `ufw route prepend allow in on ${bridge} out on ${bridge}`;
   if (frontend === 'firewalld' && !rules.includes('DOCKER')) {
     const zone = `--zone="$(firewall-cmd --get-zone-of-interface=${bridge} || firewall-cmd --get-default-zone)"`;
-    return firewalldCommand(`--add-interface=${bridge} ${zone}`);
+    // A zone that the site has created does not forward between its own interfaces.
+    return firewalldCommand(`--add-interface=${bridge} ${zone}`, `--add-forward ${zone}`);
   }
   return `accept it in your firewall's saved rules. This command does it only until the next reboot: iptables -I FORWARD -i ${bridge} -o ${bridge} -j ACCEPT`;
 }
@@ -80,7 +82,7 @@ export async function openPortNote(port: number, users: string, programs: Progra
   if (frontend === undefined) return `Open TCP port ${port} in your firewall for ${users}.`;
 
   const offer = `Open TCP port ${port} for ${users}. This command opens it to every address`;
-  if (frontend === 'ufw') return `${offer}: ufw allow ${port}/tcp`;
+  if (frontend === 'ufw') return `${offer}: ufw prepend allow ${port}/tcp`;
   return `${offer} in firewalld's default zone: ${firewalldCommand(`--add-port=${port}/tcp`)}`;
 }
 
