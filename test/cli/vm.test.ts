@@ -51,6 +51,21 @@ describe('ippool vm', () => {
     assert.notEqual((await run('vm', 'show', 'twin')).code, 0);
   });
 
+  it('"release --vm" names the addresses that a namesake keeps, and its refusal advises only what the command can do', async (t) => {
+    t.after(() => run('vm', 'delete', 'pair', '--all-vrfs'));
+    const allocate = async (network: string, host: string) =>
+      (await output('allocate', '--vm', 'pair', '-n', network, '--nic', host, '--host', host, '-q')).trim();
+    await allocate('default', 'hv1');
+    const kept = await allocate('six', 'hv2');
+    const first = await run('release', '--vm', 'pair');
+    assert.deepEqual([first.code, first.stderr], [0, `Warning: Another VM with the ID pair keeps ${kept}\n`]);
+
+    await allocate('six', 'hv3');
+    const { stderr } = await run('release', '--vm', 'pair', '-n', 'six');
+    assert.match(stderr, /^ippool: Nothing was released, .* ippool list --vm pair, .* by address /);
+    await output('release', kept);
+  });
+
   it('"vm set --dry-run" with two --nic flags shows the addresses of both NICs without creating the VM', async () => {
     const nics = [
       '--nic',

@@ -52,7 +52,10 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
         : 'see ippool network list';
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },
-  ambiguous_vrf: ({ candidates }, _, hasFlag) => {
+  ambiguous_vrf: ({ candidates, field, vm_id }, command, hasFlag) => {
+    if (command === 'release' && field === 'vm_id' && typeof vm_id === 'string') {
+      return `Nothing was released, because ${vm_id} may be several VMs, of different hosts or tenants: see ippool list --vm ${shellWord(vm_id)}, and release the right one by address`;
+    }
     if (!Array.isArray(candidates)) return undefined;
     const vrfs = new Set(candidates.map(({ vrf }: { readonly vrf: string }) => vrf));
     const remedy = hasFlag('vrf')

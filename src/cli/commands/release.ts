@@ -31,7 +31,7 @@ export const release: Command = {
   ],
   takesOnlyVmIds: true,
   run: async (context) => {
-    const { input, client } = context;
+    const { input, out, client } = context;
     const { operands } = input;
     const vm_id = input.text('vm');
     const nic = input.text('nic');
@@ -48,6 +48,11 @@ export const release: Command = {
     });
     const removalsOfVm = async (id: string, all: readonly NetworkAllocation[]) => {
       const released = await releases.releaseVm(id, { ...place, nic }, all);
+      // The service releases only one of several VMs with the ID. A failure to list the others must not hide what is released.
+      if (released.length < all.length) {
+        const kept = await allocationsOf(service, place, { vm_id: id, nic }).catch(() => []);
+        if (kept.length > 0) out.warn(`Another VM with the ID ${id} keeps ${kept.map(formatSpan).join(', ')}`);
+      }
       return released.map((name) => ({ name, remove: () => Promise.resolve() }));
     };
     const byName = (name: string) => async (error: unknown) => {
