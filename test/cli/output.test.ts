@@ -68,6 +68,18 @@ describe('output.list', () => {
     assert.deepEqual(writes, ['a\nb\n', 'c\nd\n', 'note\n', 'e\nf\n']);
   });
 
+  it('a long list that never waits, such as a sorted one, is not collected into one string', async () => {
+    const sizes: number[] = [];
+    const sink = new PassThrough().on('data', (chunk: Buffer) => sizes.push(chunk.length));
+    const things = Array.from({ length: 300 }, () => ({ name: 'x'.repeat(999), size: 0 }));
+    await new Output({ stdout: sink, stderr: sink }, { format: 'name' }).list(things, LISTED);
+    assert.ok(Math.max(...sizes) < 100_000, sizes.join());
+    assert.equal(
+      sizes.reduce((sum, size) => sum + size),
+      300_000,
+    );
+  });
+
   it('the CLI replaces control characters in CSV output with "?" in a terminal, but leaves them unchanged in a pipe', async () => {
     const things = [{ name: 'a\u001b[2J\rb', size: 1 }];
     assert.equal(await listed({ format: 'csv', columns: 80 }, things), 'name,size\n"a?[2J?b",1.0\n');

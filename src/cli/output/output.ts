@@ -25,6 +25,9 @@ export interface Streams {
 
 type Items<T> = AsyncIterable<T> | Iterable<T>;
 
+/** How many characters of a list are collected at most. A sorted list never waits for rows, and may not fit into one string. */
+const MAX_UNWRITTEN = 65_536;
+
 /** Prints in the format that the user chose. */
 export class Output {
   readonly stdout: OutputStream;
@@ -103,6 +106,7 @@ export class Output {
     } else {
       if (this.#rows === '') setImmediate(() => this.#writeRows()); // runs once the list has to wait for more rows
       this.#rows += text;
+      if (this.#rows.length > MAX_UNWRITTEN) this.#writeRows();
     }
     if (this.stdout.writableNeedDrain) await once(this.stdout, 'drain');
   }
