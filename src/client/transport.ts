@@ -301,8 +301,7 @@ export class Transport {
         ...this.#headers,
         ...headers,
       },
-      // Escape U+FFFD. Early versions of the server refuse the literal character, because invalid UTF-8 is decoded to it.
-      ...(body === undefined ? {} : { body: JSON.stringify(body).replaceAll('\ufffd', '\\ufffd') }),
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       signal,
     };
 
