@@ -65,7 +65,7 @@ export class HostsClient {
   constructor(transport: Transport, identity?: AgentIdentity) {
     this.#transport = transport;
     this.#keeper = identity?.keeper;
-    // These are sent as headers, because early releases of the service refuse unknown fields in a body.
+    // These are sent as headers, because not every request has a body.
     this.#headers = {
       ...(identity && { 'X-Agent-Version': identity.version }),
       ...(identity?.machine.length ? { 'X-Machine': identity.machine.join(' ') } : {}),

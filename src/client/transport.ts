@@ -43,7 +43,7 @@ export interface ClientOptions {
    * repeated.
    */
   readonly retryFor?: number | undefined;
-  /** Sends such a change once more if its answer is lost. A release is not sent again, because its VM may have started since. @internal */
+  /** Resends a repeatable change once if its answer is lost. A release is not resent, because its VM may have started since. @internal */
   readonly resendsOnce?: boolean | undefined;
   /** Makes a service of 1.2.0 refuse every invalid value, as later releases always do. */
   readonly strict?: boolean;
@@ -324,7 +324,10 @@ export class Transport {
   }
 }
 
-/** Repeats an attempt whose answer is lost. If that gets no verdict either, only the first error tells that the change may be done. */
+/**
+ * Repeats an attempt whose answer is lost. If the repetition fails without a refusal, the first error is thrown, because it says that the
+ * change may have been made.
+ */
 function withResend<T>(attempt: () => Promise<T>): Promise<T> {
   return attempt().catch((first: unknown) => {
     if (!isLostAnswer(first)) throw first;

@@ -31,7 +31,10 @@ interface Row {
 
 type Outcome = Partial<BulkResponse['results'][number]> & { readonly line: number; readonly refusal?: string };
 
-/** Allocates for each row of a file, and leaves existing allocations alone. Returns 1 if a row was refused; without --atomic, the other rows keep their addresses. */
+/**
+ * Allocates for each row of a file, and leaves existing allocations alone. Returns 1 if a row was refused; without --atomic, the other
+ * rows keep their addresses.
+ */
 export async function allocateRows(context: Context, file: string): Promise<number> {
   const { input } = context;
   const atomic = input.on('atomic');
@@ -168,7 +171,7 @@ async function report(
   else if (input.on('quiet')) for (const address of allocations.flatMap(expandAddresses)) await out.line(address);
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
 
-  // An older service changes them, and warns that it has ignored keep_existing.
+  // A service of 1.2.0 changes existing allocations, and warns that it has ignored keep_existing.
   const kept = outcomes.filter(({ line, status }) => status === 200 && vms.has(line));
   if (
     kept.length > 0 &&

@@ -3,9 +3,7 @@ import { ApiError, type Client, type Network, type NetworkChange } from '../../c
 /** The maximum number of attempts at a change that conflicts with a concurrent change of the network. */
 const ATTEMPTS = 8;
 
-/**
- * Makes a change that depends on the network's current settings, and retries if the network was modified concurrently.
- */
+/** Makes a change that depends on the network's current settings, and retries if the network was modified concurrently. */
 export async function changeNetwork(
   { networks }: Client,
   name: string,

@@ -103,7 +103,7 @@ export const allocationEdit: Command = {
 
     const service = await client();
     const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
-    // Such a service would ignore the parameter, and change only one address.
+    // A service of 1.2.0 would ignore whole_nic, and change only one address.
     if (found.length > 1 && (await isOlderService(service))) {
       throw new PoolError(
         'usage',

@@ -1,6 +1,5 @@
 import { joinCommand, USUAL_BRIDGES } from '../../api/joining/join-command.ts';
-import { isLoopbackUrl } from '../../api/joining/join-secret.ts';
-import { MAX_JOIN_CA_LENGTH } from '../../api/joining/join-secret.ts';
+import { isLoopbackUrl, MAX_JOIN_CA_LENGTH } from '../../api/joining/join-secret.ts';
 import { pemCertificates } from '../../base/process/certificates.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Command, Context } from '../command.ts';
@@ -39,9 +38,11 @@ export const hostAdd: Command = {
     if (hypervisor !== 'libvirt' && hypervisor !== 'proxmox') {
       throw flagError('hypervisor', 'must be libvirt or proxmox');
     }
+
     const request = defined({ networks: input.list('network'), urls: input.list('url'), ca: trustedCa(context) });
     const added = await (await client()).hosts.add(input.operand ?? '', request);
     const command = joinCommand(request, added, hypervisor, input.text('bridge'));
+
     if (input.on('quiet')) {
       await out.line(added.secret);
     } else if (out.isJson) {

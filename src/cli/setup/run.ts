@@ -110,8 +110,8 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     );
   }
 
-  // A bridge that is served already only gets a warning, because refusing to repair it, or to keep the router off its VMs, protects nobody.
-  // So does a server that ippool is taking over: setup reserves its leases, and its pool is meant to become the range.
+  // Refuse a new bridge whose range overlaps the pool of the DHCP server that stays. On a bridge that is already served, a refusal would
+  // only prevent its repair. With --leases, ippool is taking over from that server, so the overlap is intended. Both get a warning later.
   const served = readRecord().segments.map(bindingLabelOf);
   const isTakeover = input.flags.leases !== undefined;
   for (const segment of plan.segments) {

@@ -29,6 +29,7 @@ export function allocationSteps(
 ): SetupStep[] {
   const { vm, mac, ip, subnet, sources } = finding;
   if (ip === undefined) return [];
+
   const { cidr: network, vrf } = subnet;
   const holder = subnet.allocationAt(ip);
   const hostname = holder?.hostname || vm.name;
@@ -36,6 +37,7 @@ export function allocationSteps(
     const run = () => client.allocations.update(holder.id, { mac, hostname });
     return holder.mac === mac ? [] : [{ text: `Add the MAC of ${vm.name} to ${ip}`, run }];
   }
+
   const vm_id = adoptedVmIdOf(finding, all);
   const reservation = holder ? undefined : subnet.reservationAt(ip);
   // If a stopped VM answers at its address, it is running on another host. Leave the host unset, so that the other host can claim it.
@@ -45,6 +47,7 @@ export function allocationSteps(
     // An import's range still protects the leases of other clients.
     const isInRange = reservation !== undefined && isFromImport(reservation.id) && reservation.range !== ip;
     if (reservation?.vm_id === null && !isInRange) await client.networks.unreserve(network, reservation.id, { vrf });
+
     const request = { network, vrf, ip, vm_id, mac, hostname, ...(nic !== '' && { nic }), ...(isHere && { host }) };
     await recordAddress(client, {
       ...request,

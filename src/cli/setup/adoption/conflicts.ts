@@ -88,12 +88,8 @@ function inNetwork(found: Found, all: readonly Found[]): string | undefined {
   if (ip === subnet.gateway) return 'it is the gateway';
   if (isInRanges(subnet.excluded, ip) || !isForHosts(subnet.cidr, ip)) return 'the network excludes this address';
   const reservation = subnet.reservationAt(ip);
-  // An import has reserved the address for whoever uses it, as in the range of the DHCP server that setup takes over.
-  if (reservation && isFromImport(reservation.id)) return undefined;
-  // A `preexisting` reservation is no conflict.
-  if (!reservation || reservation.kind === 'preexisting') {
-    return undefined;
-  }
+  // Setup and imports reserve an address for whoever uses it, as in the range of the DHCP server that setup takes over.
+  if (!reservation || reservation.kind === 'preexisting' || isFromImport(reservation.id)) return undefined;
   return reservation.vm_id === adoptedVmIdOf(found, all)
     ? undefined
     : `the reservation ${reservation.id} has this address`;

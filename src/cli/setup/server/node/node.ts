@@ -112,7 +112,7 @@ export async function peerAdvice(address: string, programs: Programs): Promise<s
 
 /** Returns the note about the ways in which a cluster differs from a single server. */
 export function clusterAdvice(): string {
-  return `A cluster keeps up to 4 GiB of compressed history. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.`;
+  return 'A cluster keeps up to 4 GiB of compressed history. Addresses are not allocated in order, and one request can allocate about 5,000 at most. See docs/operate/etcd.md.';
 }
 
 /** Returns a name for a subfolder of the data folder, such as `before-cluster-20260131T120000Z`. */
