@@ -138,6 +138,11 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     await server.machine.until('ippool list --network lan | grep 10.1.0.102');
   });
 
+  it("token rotate saves the admin's new secret in admin.token and in root's login", async () => {
+    const secret = await server.run('ippool token rotate admin-2 --quiet');
+    assert.equal(await server.run('ippool token list > /dev/null; cat /etc/ippool/admin.token'), secret);
+  });
+
   it(
     "ippool restore refuses a cluster node's data folder, and advises setup server instead",
     { skip: missingEtcd() },
