@@ -117,7 +117,10 @@ export function TokensTab({ client, live, route }: PageProps) {
           onClose={close}
           onSubmit={() => client.tokens.revoke(form.token.id)}
         >
-          <p>Every program that uses it is refused at once. What it has allocated stays.</p>
+          <p>
+            Every program that uses it is refused at once. What it has allocated stays, and so do the tokens that it has
+            created.
+          </p>
           <CurlCommand method="DELETE" path={`/api/v1/tokens/${form.token.id}`} />
         </Dialog>
       )}
