@@ -102,12 +102,18 @@ describe('config/vm-hook.sh with one ID on two hosts', { skip: missingTools({ cu
     assert.equal(await site.hook('start 100', ON_HV2), ip);
   });
 
-  it("never gives the unnamed NIC a declared NIC's address after a stop that releases", async (t) => {
+  it("never gives the unnamed NIC a declared NIC's address after a stop that releases, even a repeated one", async (t) => {
     const site = await makeSite(t);
     const stops = { IPPOOL_RELEASE: 'stop' };
     const ip = await site.hook('start 100', stops);
     await site.client().vms.set('100', { nic_changes: { set: [{ name: 'eth1', networks: ['default'] }] } });
     await site.hook('stop 100', stops);
+    assert.equal(await site.hook('start 100', stops), ip);
+
+    site.handlers.release = (response) => response.writeHead(403).end();
+    await site.attempt('stop 100', stops);
+    delete site.handlers.release;
+    await site.hook('offer', stops);
     assert.equal(await site.hook('start 100', stops), ip);
   });
 

@@ -6,6 +6,7 @@ import type { Earmark } from '../engine/commit/decision.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import { declaredPosition } from '../pool/allocation/declaration.ts';
 import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
+import { allocationsOfVm } from '../pool/owner/declared-owner.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
@@ -170,7 +171,7 @@ export class VmAddresses {
       return { events: refused.flatMap(({ events }) => events), result: { freed: [], refusal: refused[0]?.refusal } };
     }
 
-    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(located, vm));
+    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(located));
     const freed = granted.map(({ located }) => located);
     const events = granted.flatMap((each) => each.events);
     if (isSelective && freed.length < vm.length) events.push(...this.#decideTwins(scope, freed, origin));
@@ -261,9 +262,9 @@ function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): reado
  * A stop spares what a user has declared. It also spares the unnamed NIC beside a declared one, because the next start would otherwise take
  * the declared NIC for the unnamed one, and two NICs would have one address.
  */
-export function outlastsStop({ network, allocation }: LocatedAllocation, vm: readonly LocatedAllocation[]): boolean {
-  const kin = allocation.nic === '' ? vm.filter((each) => each.network === network) : [{ allocation }];
-  return kin.some((each) => declaredPosition(each.allocation.attributes) !== undefined);
+export function outlastsStop({ network, allocation }: LocatedAllocation): boolean {
+  const kin = allocation.nic === '' ? allocationsOfVm(network, allocation.vm_id) : [allocation];
+  return kin.some(({ attributes }) => declaredPosition(attributes) !== undefined);
 }
 
 function vmNotFound(vm_id: string, home: Network | undefined): PoolError {

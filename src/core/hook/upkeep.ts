@@ -167,9 +167,8 @@ export class FolderUpkeep {
 
   #bootOf(record: LocatedAllocation): string | undefined {
     const { call, boot } = this.#folder;
-    const { vm_id, attributes } = record.allocation;
-    const endsAtStop = call.releasesOnStop && !outlastsStop(record, this.#core.pool.ofVm(vm_id));
-    return endsAtStop || attributes.lifetime === 'run' ? boot : undefined;
+    const endsAtStop = call.releasesOnStop && !outlastsStop(record);
+    return endsAtStop || record.allocation.attributes.lifetime === 'run' ? boot : undefined;
   }
 
   #isFull(): boolean {

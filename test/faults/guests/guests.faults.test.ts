@@ -24,6 +24,7 @@ const CASES = [
   'migrate',
   'restart with a stop that releases',
   'restart a declared guest with a stop that releases',
+  'repeat a stop that has failed',
   'start elsewhere after a crash',
   'move cold by hook',
   'move cold by a handover',

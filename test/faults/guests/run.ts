@@ -246,11 +246,18 @@ export class Run {
     this.#begin(`restart ${isDeclared ? 'a declared guest ' : ''}with a stop that releases`, guest);
     if (isDeclared) await declare(site, guest);
 
-    const call = (verb: string, nic: Nic) =>
-      site.hook(guest.host, [verb, guest.id], { ...hookSettings(guest, nic), IPPOOL_RELEASE: 'stop' });
-    await call('stop', guest.nics[0]);
+    const settingsOf = (nic: Nic) => ({ ...hookSettings(guest, nic), IPPOOL_RELEASE: 'stop' });
+    const settings = settingsOf(guest.nics[0]);
+    if (this.#random.below(2) === 0) {
+      await site.hook(guest.host, ['stop', guest.id], settings);
+    } else {
+      this.#begin('repeat a stop that has failed', guest);
+      await site.tryHook(guest.host, ['stop', guest.id], { ...settings, IPPOOL_TOKEN: 'x'.repeat(32) });
+      await site.tryHook(guest.host, ['offer'], settings);
+    }
+
     for (const nic of guest.nics) {
-      const ips = ipsIn(await call('start', nic));
+      const ips = ipsIn(await site.hook(guest.host, ['start', guest.id], settingsOf(nic)));
       if (isDeclared) assert.deepEqual(ips, [...nic.ips.values()], 'a declared NIC has got other addresses');
       for (const [index, segment] of [...nic.ips.keys()].entries()) nic.ips.set(segment, ips[index]);
     }
