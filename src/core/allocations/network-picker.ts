@@ -1,5 +1,8 @@
 import { type Span, spanAt } from '../../base/collections/span.ts';
 import { PoolError } from '../../base/errors.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
+import { isOnHost } from '../pool/decide/host.ts';
+import { isFirstNicName } from '../pool/owner/nic-name.ts';
 import type { PoolEvent } from '../pool/events/events.ts';
 import { spansReservedFor } from '../pool/reservation/owners.ts';
 import type { MetadataMatch } from '../pool/tree/metadata-index.ts';
@@ -94,11 +97,33 @@ export function decideAmong(
     return { ...decision, events: decision.events.map(asSelected) };
   };
 
-  const owned = parts.filter(({ network, request }) => network.byOwner(request.owner));
+  const owned = ownPartsOf(parts);
   const networks = owned.map(({ network }) => network);
   const current = owned[0] && forwarding.findCurrent(networks, owned[0].request.owner);
   const own = owned.find(({ network }) => network === current);
   return own ? decide(own) : decideFirst(parts, decide);
+}
+
+/**
+ * Returns the parts that have found an address. Some may have found that of a namesake on another host, or have taken a later NIC for the
+ * unnamed one, so only the best matches are returned.
+ */
+function ownPartsOf(parts: readonly RequestPart[]): RequestPart[] {
+  const preferences: ((found: Allocation, request: RequestedAllocation) => boolean)[] = [
+    ({ attributes }, { report }) => report !== undefined && isOnHost(attributes, report.host),
+    ({ attributes: { mac } }, { attributes }) => mac !== undefined && mac === attributes.mac,
+    ({ nic }) => isFirstNicName(nic),
+  ];
+
+  let matches = parts.flatMap((part) => {
+    const found = part.network.byOwner(part.request.owner);
+    return found ? { part, found } : [];
+  });
+  for (const isPreferred of preferences) {
+    const preferred = matches.filter(({ part, found }) => isPreferred(found, part.request));
+    if (preferred.length > 0) matches = preferred;
+  }
+  return matches.map(({ part }) => part);
 }
 
 /**

@@ -16,8 +16,8 @@ async function makeSite() {
       .post('/api/v1/hook/start')
       .accept('text/plain')
       .send(hookBody({ vm_id, networks, ...fields }));
-  const start = async (vm_id: string, networks: string) => {
-    const { text } = await attempt(vm_id, networks).expect(200);
+  const start = async (vm_id: string, networks: string, fields = {}) => {
+    const { text } = await attempt(vm_id, networks, fields).expect(200);
     return Array.from(text.matchAll(/^set IP\w*='(.+)'$/gm), ([, ip]) => ip).join();
   };
   return {
@@ -25,7 +25,7 @@ async function makeSite() {
     attempt,
     start,
     async fill(network: string) {
-      for (let number = 0; number < 14; number++) await start(`${network}-${number}`, network);
+      for (let number = 0; number < 14; number++) await start(`${network.replace('/', '-')}-${number}`, network);
     },
     release: (vm_id: string) => api.delete('/api/v1/hook/release').query({ host: 'hv1', vm_id }).expect(200),
     async shortages() {
@@ -49,6 +49,20 @@ describe('a hook that names other networks for when the first is full', () => {
     const { start } = await makeSite();
     const ip = await start('old', 'dmz2');
     assert.equal(await start('old', 'dmz+dmz2'), ip);
+  });
+
+  it("a VM keeps its own address although another host's VM with its ID has one in an earlier network", async () => {
+    const { start } = await makeSite();
+    const ips = [await start('100', 'dmz'), await start('100', 'dmz2', { host: 'hv2' })];
+    assert.deepEqual([await start('100', 'dmz+dmz2'), await start('100', 'dmz+dmz2', { host: 'hv2' })], ips);
+  });
+
+  it('a VM keeps its address although a NIC that was added to it has one in an earlier network', async () => {
+    const { api, start } = await makeSite();
+    const ip = await start('a', 'dmz2');
+    const nic_changes = { set: [{ name: 'eth1', networks: ['dmz'] }] };
+    await api.put('/api/v1/vms/a').send({ nic_changes }).expect(200);
+    assert.equal(await start('a', 'dmz+dmz2'), ip);
   });
 
   it('two starts of one VM at once get one address, even if they prefer different networks', async () => {
