@@ -115,4 +115,24 @@ describe('a hook that names other networks for when the first is full', () => {
     await attempt('b', 'dmz').expect(503);
     assert.equal(await shortages(), 1);
   });
+
+  it('the new parts of a split network keep their alarm, and can be merged again', async () => {
+    const { api, start, fill, shortages } = await makeSite();
+    await api.post('/api/v1/networks').send({ name: 'wide', cidr: '10.3.0.0/27' }).expect(201);
+    await start('a', 'wide+dmz2');
+    await api.post('/api/v1/networks/wide/split').send({ prefix_length: 28 }).expect(200);
+
+    await fill('10.3.0.16/28');
+    assert.equal(await shortages(), 1);
+    await api.post('/api/v1/networks/wide/merge').send({ prefix_length: 27 }).expect(200);
+  });
+
+  it('the networks can be merged, with a warning about the name that ends', async () => {
+    const { api, start } = await makeSite();
+    await api.post('/api/v1/networks').send({ name: 'dmz3', cidr: '10.2.0.16/28', strategy: 'lowest' }).expect(201);
+    await start('a', 'dmz3+dmz');
+
+    const { headers } = await api.post('/api/v1/networks/dmz/merge').send({ prefix_length: 27 }).expect(200);
+    assert.match(headers.warning, /dmz3/);
+  });
 });

@@ -16,7 +16,7 @@ import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
 import { type Gateway, gatewayIn } from './network.ts';
-import { MAX_PARTS } from './split.ts';
+import { MAX_PARTS, WITHOUT_HOOK_MARKS } from './split.ts';
 import { refuseSubnetConflict } from './subnet-length.ts';
 
 export interface MergeSpec {
@@ -137,7 +137,7 @@ function refuseDifference(network: Network, other: Network): void {
   const [a, b] = [network, other].map(({ settings: { meta, ...rest } }): Readonly<Record<string, unknown>> => {
     const isShared = ({ via }: NetworkRoute) => !isInside(network.cidr, via) && !isInside(other.cidr, via);
     // Like `name`, the marks that say what programs call a network may differ.
-    const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null, splitFrom: null } }));
+    const stored = Object.entries(changeLabels(meta, { marks: { dotmacName: null, ...WITHOUT_HOOK_MARKS } }));
     const marks = Object.fromEntries(stored.filter(([label]) => isMarkLabel(label)));
     return { ...rest, ...meta, ...marks, labels: userLabelsOf(meta), routes: meta?.routes?.filter(isShared) ?? [] };
   });

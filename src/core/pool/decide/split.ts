@@ -2,7 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { type Address, formatAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, sizeOf } from '../../../base/net/cidr.ts';
 import { formatRange, parseRange } from '../../../base/net/range.ts';
-import { markOf } from '../../own-labels.ts';
+import { markOf, type MarksChange } from '../../own-labels.ts';
 import { blockAt } from '../tree/blocks.ts';
 import type { NetworkPart, NetworksReshaped, Origin } from '../events/events.ts';
 import { changeMetadata } from '../network/metadata.ts';
@@ -21,6 +21,9 @@ import { refuseSubnetConflict } from './subnet-length.ts';
  * record of a cluster's log.
  */
 export const MAX_PARTS = 256;
+
+/** Removes the marks that hold only for the network that hooks name, which after a split is the first part. */
+export const WITHOUT_HOOK_MARKS: MarksChange = { splitFrom: null, alternatives: null };
 
 export interface SplitSpec {
   readonly prefixLength: number;
@@ -73,7 +76,11 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
     cidr: formatCidr(cidr),
     ...(gateway === undefined ? {} : { gateway: formatAddress(family, gateway) }),
     ...settingsIn(index === 0 ? settings : shared, cidr),
-    ...metadataIn(network, { cidr, gateway }, index === 0 ? splitFromOf(network, cidr) : null),
+    ...metadataIn(
+      network,
+      { cidr, gateway },
+      index === 0 ? { splitFrom: splitFromOf(network, cidr) } : WITHOUT_HOOK_MARKS,
+    ),
     ...movedOf(
       Number(network.contentsOf(offsetSpanOf(network, cidr)).addresses) - (index === 0 ? Number(network.allocated) : 0),
     ),
@@ -179,7 +186,7 @@ function settingsIn(
 function metadataIn(
   { cidr, gatewayText, settings: { meta } }: Network,
   part: ReshapePart,
-  splitFrom: string | null | undefined,
+  marks: MarksChange,
 ): Pick<NetworkSettings, 'meta'> {
   const routes = meta?.routes?.flatMap((route) => {
     if (isInside(part.cidr, route.via) || !isInside(cidr, route.via)) return route;
@@ -187,7 +194,7 @@ function metadataIn(
     return part.gateway === undefined ? [] : { ...route, via: formatAddress(cidr.family, part.gateway) };
   });
   const fixed = Object.entries(meta?.fixed_macs ?? {}).filter(([ip]) => isInside(part.cidr, ip));
-  const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed), marks: { splitFrom } });
+  const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed), marks });
   refuseInvalidFixedMacs(part.cidr, own);
   return own ? { meta: own } : {};
 }
