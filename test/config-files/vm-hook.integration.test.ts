@@ -80,6 +80,18 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.match(stderr, /^ippool: warning: MAC 52:54:00:00:00:09 of b is also used by a /);
   });
 
+  it('vm-hook.sh prints a warning with quotes without backslashes', async (t) => {
+    const client = new Client({ server: server.url });
+    await client.networks.add({ name: 'back', cidr: '10.9.9.0/24', gateway: 'first', unique_mac: true });
+    const nics = [
+      { name: 'eth0', networks: ['default'], primary: true },
+      { name: 'eth1', networks: ['back'], mac: '52:54:00:00:00:09' },
+    ];
+    await client.vms.set('a', { nics });
+    t.after(() => hook('destroy', 'a').then(() => client.networks.remove('back')));
+    assert.match((await hook('start', 'a')).stderr, /^ippool: warning: .* does not serve NIC "eth0": /);
+  });
+
   it('vm-hook.sh warns if an imported address with its MAC was meant for the VM', async (t) => {
     const site = await startServer({ args: ['--memory', '--network', '10.0.1.0/24'] });
     t.after(() => site.stop());
