@@ -25,7 +25,7 @@ import type { Origin, Owner, PoolEvent } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { linkedOwner } from '../pool/owner/declared-owner.ts';
 import { calledOwner } from '../pool/owner/nic-identity.ts';
-import { type Affected, affectedBy, type Decision, type Earmark } from '../engine/commit/decision.ts';
+import { type Affected, affectedByAll, type Decision, type Earmark } from '../engine/commit/decision.ts';
 import { type Precondition, required } from '../engine/commit/precondition.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
@@ -41,9 +41,9 @@ import { allocationAfter, decidePart, decideRequest, partOf } from './allocation
 import type { RequestedAllocation, AllocationResult, RequestPart, NetworkReference } from './request-types.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { demandsFirst, isDual, requestPartsOf, lockKeysOf, lockKeysOfPart, withIndex } from './request-parts.ts';
-import { affectedWithNic, othersOfNic, withFollowingMac } from './nic-addresses.ts';
+import { othersOfNic, withFollowingMac } from './nic-addresses.ts';
 import type { Core } from '../engine/core.ts';
-import { affectedByAll, type VmSelection, vmSelectionOf } from './selection.ts';
+import { type VmSelection, vmSelectionOf } from './selection.ts';
 import { decideMacWish } from './wishes.ts';
 
 export type { AllocationOutcome } from './allocation-request.ts';
@@ -409,7 +409,10 @@ export class Allocations {
     nextOwner?: (found: LocatedAllocation) => Owner,
   ): Promise<LocatedAllocation> {
     const find = () => this.#byId(scope, id);
-    const affected = () => affectedWithNic(affectedBy(find, nextOwner)(), othersOfNic(this.#core, scope, find()));
+    const affected = () => {
+      const found = find();
+      return affectedByAll([found, ...othersOfNic(this.#core, scope, found)], nextOwner?.(found));
+    };
 
     return this.#transactions.commit(scope, affected, (origin) => {
       const found = find();

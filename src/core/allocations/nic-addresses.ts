@@ -2,7 +2,6 @@
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
 import type { Origin, PoolEvent } from '../pool/events/events.ts';
-import { type Affected, ownerLockKey } from '../engine/commit/inflight.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { addressesWithId, vmsAmong } from '../engine/scope/vm-identity.ts';
@@ -25,15 +24,6 @@ export function othersOfNic(core: Core, scope: Scope, { network, allocation }: L
       other.mac === attributes.mac
     );
   });
-}
-
-/** Adds the locks of a NIC's other addresses to those of a change. */
-export function affectedWithNic({ networks, owners }: Affected, others: readonly LocatedAllocation[]): Affected {
-  const keys = others.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
-  return {
-    networks: [...new Set([...networks, ...others.map(({ network }) => network)])],
-    owners: [...new Set([...owners, ...keys])],
-  };
 }
 
 /**

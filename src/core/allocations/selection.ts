@@ -1,7 +1,6 @@
 // A request may name several allocations of one VM, which it then changes alike in one commit.
 import { invalid } from '../../base/errors.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { type Affected, affectedBy } from '../engine/commit/decision.ts';
 
 /** The allocation that a request is about, followed by the others that it names. */
 export type VmSelection = readonly [LocatedAllocation, ...LocatedAllocation[]];
@@ -23,12 +22,4 @@ export function vmSelectionOf(first: LocatedAllocation, named: readonly LocatedA
 
   const ips = [first, stranger].map(({ network, allocation }) => network.ipAt(allocation.offset));
   throw invalid('also', `${ips.join(' and ')} do not belong to one VM; send a request for each`);
-}
-
-export function affectedByAll(selection: VmSelection): Affected {
-  const all = selection.map((located) => affectedBy(() => located)());
-  return {
-    networks: [...new Set(all.flatMap(({ networks }) => networks))],
-    owners: [...new Set(all.flatMap(({ owners }) => owners))],
-  };
 }

@@ -4,7 +4,7 @@
  */
 import { PoolError } from '../../base/errors.ts';
 import { allocationAfter } from '../allocations/allocation-request.ts';
-import { affectedBy } from '../engine/commit/decision.ts';
+import { affectedByAll } from '../engine/commit/decision.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { markOf } from '../own-labels.ts';
@@ -56,11 +56,7 @@ async function rename<T extends LocatedAllocation>(core: Core, scope: Scope, res
   };
 
   try {
-    const affected = affectedBy(
-      () => result,
-      () => owner,
-    );
-    return await core.transactions.commit(scope, affected, decide);
+    return await core.transactions.commit(scope, () => affectedByAll([result], owner), decide);
   } catch (error) {
     if (error instanceof PoolError) return result;
     throw error;

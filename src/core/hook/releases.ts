@@ -1,7 +1,7 @@
 import { PoolError } from '../../base/errors.ts';
 import { VmAddresses } from '../allocations/vm-addresses.ts';
 import { hasIp } from '../allocations/vm-choice.ts';
-import { ownerLockKey } from '../engine/commit/inflight.ts';
+import { affectedByAll } from '../engine/commit/decision.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { HostNotes } from '../host-lists/host-notes.ts';
@@ -125,8 +125,7 @@ export class HookReleases {
       const found = this.#vms
         .of(scope, vmId)
         .filter(({ allocation: { attributes } }) => isOnHost(attributes, host) && !attributes.floating);
-      const owners = found.flatMap(({ network, allocation }) => ownerLockKey(network, allocation) ?? []);
-      return { networks: found.map(({ network }) => network), owners, found };
+      return { ...affectedByAll(found), found };
     };
 
     const { transactions } = this.#core;

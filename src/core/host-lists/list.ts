@@ -1,7 +1,7 @@
 import { nextSlice } from '../../base/timing/time-slicer.ts';
 import type { Forwarding } from '../allocations/forwarding.ts';
 import type { VmAddresses } from '../allocations/vm-addresses.ts';
-import { ownerLockKey } from '../engine/commit/inflight.ts';
+import { affectedByAll } from '../engine/commit/decision.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
@@ -87,10 +87,7 @@ export async function changeInBatches<T>(
   const results: T[] = [];
   for (let first = 0; first < all.length; first += batch) {
     const some = all.slice(first, first + batch);
-    const affected = () => ({
-      networks: [...new Set(some.map(({ network }) => network))],
-      owners: some.flatMap(({ network, allocation }) => ownerLockKey(network, allocation, allocation.offset) ?? []),
-    });
+    const affected = () => affectedByAll(some);
     results.push(...(await transactions.commit(scope, affected, (origin) => decide(some.flatMap(current), origin))));
     await nextSlice();
   }

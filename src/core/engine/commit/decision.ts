@@ -63,17 +63,18 @@ export type Decide<T, A = undefined> = (origin: Origin, earmark: Earmark, affect
 /** As {@link Decide}, while a network or all networks are closed to other changes. */
 export type DecideExclusive<T> = (origin: Origin, earmark: Earmark) => Decision<T> | Promise<Decision<T>>;
 
-/** Returns the `affected` callback for a change of one allocation, which locks its network, its current owner, and its next owner. */
-export function affectedBy(
-  find: () => LocatedAllocation,
-  nextOwner: (found: LocatedAllocation) => Owner = ({ allocation }) => allocation,
-): () => Affected {
-  return () => {
-    const found = find();
-    const { network, allocation } = found;
-    const owners = [allocation, nextOwner(found)].flatMap((owner) => {
-      return ownerLockKey(network, owner, allocation.offset) ?? [];
-    });
-    return { networks: [network], owners: [...new Set(owners)] };
+/** Locks the networks and the owners of these allocations. @param nextOwner the future owner of the first allocation */
+export function affectedByAll(all: readonly LocatedAllocation[], nextOwner?: Owner): Affected {
+  const [first] = all;
+  const owners = all.map(({ network, allocation }) => ownerLockKey(network, allocation, allocation.offset));
+  if (first && nextOwner) owners.push(ownerLockKey(first.network, nextOwner, first.allocation.offset));
+  return {
+    networks: [...new Set(all.map(({ network }) => network))],
+    owners: [...new Set(owners)].filter((key) => key !== undefined),
   };
+}
+
+/** Returns the `affected` callback for a change of one allocation. */
+export function affectedBy(find: () => LocatedAllocation): () => Affected {
+  return () => affectedByAll([find()]);
 }
