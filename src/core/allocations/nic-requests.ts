@@ -48,11 +48,7 @@ export function nicsOfRequests(
   for (const request of requests.filter(isForNic)) {
     const { vm_id, nic } = request.owner;
     const mac = macOf(request);
-    const all = byVm.get(foldVm(vm_id)) ?? {
-      macs: new Map<string, string | undefined>(),
-      names: new Map<string, string>(),
-    };
-    byVm.set(foldVm(vm_id), all);
+    const all = byVm.getOrInsertComputed(foldVm(vm_id), () => ({ macs: new Map(), names: new Map() }));
     all.macs.set(nic, mac);
     if (mac !== undefined && !all.names.has(mac)) all.names.set(mac, nic);
   }

@@ -100,9 +100,8 @@ export function surveyAllocations(site: RosterSite, within = SITE_REALM): Alloca
     for (const [name, programs] of programsByHost) {
       for (const program of programs) {
         const key = reporterKeyOf({ name, program, realm });
-        const reporter = inferred.get(key) ?? { name, program, realm, networks: [], is_inferred: true };
+        const reporter = inferred.getOrInsert(key, { name, program, realm, networks: [], is_inferred: true });
         reporter.networks.push(network.id);
-        inferred.set(key, reporter);
       }
     }
   }

@@ -17,10 +17,7 @@ export class SiblingRows<Row extends HostedRow> {
 
   add(row: Row): void {
     if (!row.report || row.owner.vm_id === '' || row.attributes.floating) return;
-    const id = foldVm(row.owner.vm_id);
-    const vm = this.#vms.get(id) ?? { rows: [] };
-    vm.rows.push(row);
-    this.#vms.set(id, vm);
+    this.#vms.getOrInsertComputed(foldVm(row.owner.vm_id), () => ({ rows: [] })).rows.push(row);
   }
 
   /** Returns the host that a row names, or for a new fixed address, the one that the other rows give its VM. */

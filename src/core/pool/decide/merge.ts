@@ -2,7 +2,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { changeLabels, isMarkLabel, markOf, userLabelsOf } from '../../own-labels.ts';
 import { type Cidr, formatCidr, lastAddress, parseCidr, sizeOf } from '../../../base/net/cidr.ts';
 import { formatAddress } from '../../../base/net/address.ts';
-import { formatRange, normalizeRanges, parseRange } from '../../../base/net/range.ts';
+import { formatRange } from '../../../base/net/range.ts';
 import { blockAt } from '../tree/blocks.ts';
 import type { NetworksReshaped, Origin } from '../events/events.ts';
 import { changeMetadata, type Metadata, type NetworkRoute } from '../network/metadata.ts';
@@ -12,6 +12,7 @@ import type { AddressSpace } from '../address-space.ts';
 import { findPoolConflict } from '../network/pool-settings.ts';
 import { misplacedIn } from '../network/reshape.ts';
 import { isInside, refuseUnusable } from './announced.ts';
+import { parseStoredRanges } from './exclusions.ts';
 import { refuseInvalidFixedMacs } from './fixed-macs.ts';
 import { inUseError, NAMED } from './in-use.ts';
 import { PREFIX_LENGTHS } from './network-validation.ts';
@@ -183,8 +184,7 @@ function placesIn(block: Cidr, networks: readonly Network[], gateway: bigint | u
   if (conflict !== undefined) {
     throw new PoolError('network_in_use', `The networks cannot be merged, because ${conflict}: rename one first`, {});
   }
-  const joined = (texts: readonly string[]) =>
-    normalizeRanges(texts.flatMap((text) => parseRange(text) ?? [])).map(formatRange);
+  const joined = (texts: readonly string[]) => parseStoredRanges(texts).map(formatRange);
   const gateways = networks
     .flatMap((each) => (each.gateway === gateway ? [] : (each.gatewayText ?? [])))
     .filter((ip) => isInside(block, ip));

@@ -24,8 +24,7 @@ export class HostIndex {
 
   /** Adding a record again changes nothing. */
   add(host: string, record: number, network: string): void {
-    let records = this.#hosts.get(host);
-    if (!records) this.#hosts.set(host, (records = new RecordList()));
+    const records = this.#hosts.getOrInsertComputed(host, () => new RecordList());
     records.add(record, this.#networks.numberOf(network));
   }
 

@@ -4,9 +4,7 @@ export class NetworkNumbers {
   readonly #ids: string[] = [];
 
   numberOf(id: string): number {
-    let number = this.#numbers.get(id);
-    if (number === undefined) this.#numbers.set(id, (number = this.#ids.push(id)));
-    return number;
+    return this.#numbers.getOrInsertComputed(id, () => this.#ids.push(id));
   }
 
   /** @param number a result of {@link numberOf} */
