@@ -8,7 +8,8 @@
 export const PROGRAMS = ['hook', 'vm-run', 'cni'] as const;
 export type GuestProgram = (typeof PROGRAMS)[number];
 
-export type ReportingProgram = GuestProgram | 'agent';
+export const REPORTING_PROGRAMS = [...PROGRAMS, 'agent'] as const;
+export type ReportingProgram = (typeof REPORTING_PROGRAMS)[number];
 
 /** The realm of a caller who speaks for a whole host. Any other realm is `tenant:NAME`, or `token:NAME` for a token with some networks. */
 export const SITE_REALM = '';
@@ -49,6 +50,9 @@ export interface HostReporter extends ReporterKey {
   /** When it joined, or when an address of its host changed last; milliseconds since 1970. */
   readonly held_at?: number | undefined;
 }
+
+/** A reporter whose status is yet to be decided. */
+export type ReporterFacts = Omit<HostReporter, 'status'>;
 
 export interface RosterOrigin {
   /** Milliseconds since 1970. */

@@ -1,6 +1,7 @@
 // Decides whom to await after a loss.
 import {
   type HostReporter,
+  type ReporterFacts,
   reporterKeyOf,
   type ReporterSet,
   type RosterEvent,
@@ -19,7 +20,7 @@ export interface NoticedLoss {
   /** The generation that the data must have had, if that is known. */
   readonly generation?: number;
   /** The reporters that the lost data knew, as far as they are known. */
-  readonly noted?: readonly Omit<HostReporter, 'status'>[];
+  readonly noted?: readonly ReporterFacts[];
   /** Whether a reporter has already sent all of its addresses to the present data. */
   readonly hasReported?: (reporter: NotedReporter) => boolean;
 }
@@ -33,7 +34,7 @@ export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOr
 
   // A later entry replaces an earlier one, so what the data knows about a reporter comes last.
   const known = roster.reporters.filter((each) => isToAwait(site, each) || hasReported(each));
-  const reporters = new Map<string, Omit<HostReporter, 'status'>>();
+  const reporters = new Map<string, ReporterFacts>();
   for (const each of [...withStored(site, noted), ...inferred, ...known].filter(isInRealm)) {
     reporters.set(reporterKeyOf(each), each);
   }
@@ -53,7 +54,7 @@ export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOr
 /** Returns the events that add the reporters of a note to the wait for a loss that is already recorded. */
 export function decideMoreAwaited(
   site: RosterSite,
-  noted: readonly Omit<HostReporter, 'status'>[],
+  noted: readonly ReporterFacts[],
   origin: RosterOrigin,
 ): ReporterSet[] {
   const { roster } = site;
@@ -70,7 +71,7 @@ export function decideMoreAwaited(
 }
 
 export function reporterEvent(
-  reporter: Omit<HostReporter, 'status'>,
+  reporter: ReporterFacts,
   status: HostReporter['status'],
   origin: RosterOrigin,
 ): ReporterSet {
@@ -78,10 +79,7 @@ export function reporterEvent(
 }
 
 /** Leaves out the retired hosts and the agents that have their own state, and completes the others with what the data knows. */
-function withStored(
-  { roster, agents }: RosterSite,
-  noted: readonly Omit<HostReporter, 'status'>[],
-): Omit<HostReporter, 'status'>[] {
+function withStored({ roster, agents }: RosterSite, noted: readonly ReporterFacts[]): ReporterFacts[] {
   return noted
     .filter((each) => !roster.isRetired(each.name) && roster.hasRoomFor(each))
     .filter(({ name, program }) => program !== 'agent' || !agents.all.has(name))

@@ -1,6 +1,13 @@
 // Reads whom to await from lost events: the remains of a damaged journal, or the newer state of a cluster's node.
 import type { DomainEvent } from '../store/reducers.ts';
-import { type LossNoticed, PROGRAMS, type HostReporter, type RosterEvent, SITE_REALM } from './events.ts';
+import {
+  type LossNoticed,
+  PROGRAMS,
+  type HostReporter,
+  type ReporterFacts,
+  type RosterEvent,
+  SITE_REALM,
+} from './events.ts';
 import { decideLoss } from './loss.ts';
 import { tenantRealm } from './realm.ts';
 import type { RosterSite } from './survey.ts';
@@ -23,7 +30,7 @@ export function lossIn(lost: readonly DomainEvent[]): LossNoticed | undefined {
   return lost.find((event): event is LossNoticed => event.type === 'loss_noticed' && 'generation' in event);
 }
 
-export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<HostReporter, 'status'>[] {
+export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): ReporterFacts[] {
   return lost.flatMap((event) => {
     const { name, program, realm = SITE_REALM, networks, has_started, status } = event;
     // An agent that is no longer awaited has its own state, or was deleted.
@@ -33,7 +40,7 @@ export function reportersIn(site: RosterSite, lost: readonly LostEvent[]): Omit<
   });
 }
 
-function reportersOfAddress(site: RosterSite, event: LostEvent): readonly Omit<HostReporter, 'status'>[] {
+function reportersOfAddress(site: RosterSite, event: LostEvent): readonly ReporterFacts[] {
   const { roster, pool, tenants, agents } = site;
   const { host, ip, lifetime, network: id = '' } = event;
   if (host === undefined || ip === undefined) return [];

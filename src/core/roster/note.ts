@@ -10,7 +10,14 @@
  *     │ └ the generations of the site and of the realm
  *     └ the format; hosts store notes, so later releases must read this one
  */
-import { type GuestProgram, PROGRAMS, type HostReporter, type ReporterKey, SITE_REALM } from './events.ts';
+import {
+  type GuestProgram,
+  PROGRAMS,
+  type HostReporter,
+  type ReporterKey,
+  REPORTING_PROGRAMS,
+  SITE_REALM,
+} from './events.ts';
 import type { Roster } from './roster.ts';
 
 export type NotedReporter = ReporterKey & Pick<HostReporter, 'has_started'>;
@@ -131,7 +138,7 @@ export function reportersOfNote({ reporters }: HostNote): NotedReporter[] {
   // Scripts and agents are chosen separately.
   return reporters.split(',', 2 * MAX_CHOSEN).flatMap((word) => {
     const [name = '', kind, realm = SITE_REALM] = word.replace(/!$/, '').split(':').map(unescaped);
-    const program = kind === 'agent' ? kind : PROGRAMS.find((each) => each === kind);
+    const program = REPORTING_PROGRAMS.find((each) => each === kind);
     if (!program || !/^[!-~]{1,255}$/.test(name) || !/^[ -~]{0,253}$/.test(realm)) return [];
     return { name, program, realm, ...(word.endsWith('!') && { has_started: true as const }) };
   });

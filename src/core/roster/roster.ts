@@ -4,9 +4,9 @@ import {
   type GuestProgram,
   type HostRetired,
   type NamedHostsHeard,
-  PROGRAMS,
   type ReporterKey,
   type ReporterSet,
+  REPORTING_PROGRAMS,
   type RosterEvent,
   type RunBegan,
   SITE_REALM,
@@ -87,7 +87,8 @@ export class Roster {
   }
 
   hasRoomFor(key: ReporterKey): boolean {
-    if (this.#reporters.size < MAX_REPORTERS_IN_REALM / PROGRAMS.length || this.find(key)) return true;
+    // A host has at most one reporter for each program in a realm, so a roster with few hosts needs no count.
+    if (this.#reporters.size < MAX_REPORTERS_IN_REALM / REPORTING_PROGRAMS.length || this.find(key)) return true;
     return this.reporters.filter(({ realm }) => realm === key.realm).length < MAX_REPORTERS_IN_REALM;
   }
 
