@@ -71,7 +71,7 @@ function byRank(home: Network | undefined): (a: LocatedAllocation, b: LocatedAll
   };
 }
 
-/** It names no tenant, because a token may see a network but not its tenant. */
+/** The error names no tenant, because a token may see a network but not its tenant. */
 function severalVmsError(vm_id: string, all: readonly LocatedAllocation[]): PoolError {
   const vrfs = [...new Set(all.map(({ network }) => network.vrf))];
   if (vrfs.length > 1) {

@@ -12,7 +12,7 @@ import { markOf } from '../own-labels.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Network } from '../pool/network/network.ts';
 
-/** The length of a label's value. */
+/** The maximum length of a label's value. */
 const MAX_MARK_LENGTH = 255;
 
 /** Allocates for a hook's start. */

@@ -1,5 +1,5 @@
 /*
- * The server thinks for config/vm-hook.sh. The hook keeps one file for each address, and lists their names with every start (file-name.ts).
+ * The server decides for config/vm-hook.sh. The hook keeps one file for each address, and lists their names with every start (file-name.ts).
  *
  *     1. doubts.ts    If the pool has each named address, the start goes on. Otherwise nothing changes, and the hook is asked for the
  *                     contents. The doubtful ones are offered (../host-lists/), which brings back what the pool has lost.

@@ -113,7 +113,10 @@ export class FolderUpkeep {
     return moved ? { ...address, vrf: shortVrf(moved.network.vrf) } : address;
   }
 
-  /** Rewrites the files that are damaged, or whose allocation has another time by now, and deletes those of earlier boots that have served. */
+  /**
+   * Rewrites the files that are damaged, or whose allocation has another time by now. Deletes a file of an earlier boot once its allocation
+   * has ended or left this host.
+   */
   async renew(checksContents: boolean): Promise<void> {
     const folder = this.#folder;
     const renew = (file: SavedFile): void => {

@@ -52,8 +52,8 @@ export class RosterReducer {
   }
 
   /**
-   * Counts the addresses that are given out or move to another host in a run. Unlike a position in the store, that count survives a backup and a migration. A
-   * snapshot restores the pool before the roster, so its allocations are not counted again.
+   * Counts the addresses that are given out or move to another host in a run. Unlike a position in the store, that count survives a backup
+   * and a migration. A snapshot restores the pool before the roster, so its allocations are not counted again.
    */
   follow(other: DomainEvent): void {
     const { roster } = this.#site;

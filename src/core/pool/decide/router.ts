@@ -22,7 +22,11 @@ export function findRouter(
   return allocation?.size === 1n && new AllocationIds().of({ network, allocation }) === id ? allocation : undefined;
 }
 
-/** Releases a router's allocation, and keeps its name in a reservation, unless a user has already reserved the address. @param id that of the reservation */
+/**
+ * Releases a router's allocation, and keeps its name in a reservation, unless a user has already reserved the address.
+ *
+ * @param id the ID of the new reservation
+ */
 export function decideRouterReservation(network: Network, router: Allocation, id: string, origin: Origin): PoolEvent[] {
   const { offset, vm_id, attributes } = router;
   const released = decideRelease(network, router, 'released', origin);

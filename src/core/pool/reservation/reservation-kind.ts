@@ -29,7 +29,7 @@ export const REASONS = {
 /** The ID of a dispute begins with this text; see {@link ./disputes.ts}. */
 export const DISPUTE_PREFIX = 'dispute-';
 
-/** What the ID of an import's reservation begins with, before a hyphen. In all else, it is a user's reservation for nobody. */
+/** The ID of an import's reservation begins with this word and a hyphen. Otherwise, it is like a user's reservation for nobody. */
 export const IMPORT_ID_KIND = 'import';
 
 /** Whether an import has made the reservation with this ID, because a file showed the addresses as used, but not by whom. */
@@ -90,8 +90,8 @@ export function setupRequestFor(ip: string, source: string, mac = 'an unknown cl
 }
 
 /**
- * Whether a request came from `ippool setup`. A request has no field for the kind, so the whole
- * request is compared with the one that setup would send. Only the length of `ttl` may differ, because libvirt's leases end on time.
+ * Whether a request came from `ippool setup`. A request has no field for the kind, so the whole request is compared with the one that
+ * setup would send. Only the length of `ttl` may differ, because libvirt's leases end on time.
  */
 export function isFromSetup(request: Readonly<{ range?: string; reason?: string; ttl?: number }>): boolean {
   const { range = '', reason = '', ttl, ...others } = request;

@@ -16,8 +16,8 @@ import { findLater, type Later, setFolderTime } from './set-time.ts';
 import { type VerifiedFolder, verifyFolder } from './verify.ts';
 
 // The operations that the CLI runs on a data folder while no server uses it. All except `journalFormatOf` and `readUnlocked` lock the folder
-// first, although those that only read go on without a lock if the folder has no LOCK file. The `registry` parameters only list the event families that a
-// folder may contain; their own state is not used.
+// first, although those that only read go on without a lock if the folder has no LOCK file. The `registry` parameters only list the
+// event families that a folder may contain; their own state is not used.
 
 type FolderOrigin = StateOrigin & { readonly corrections: readonly DomainEvent[] };
 
