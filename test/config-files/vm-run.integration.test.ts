@@ -536,6 +536,16 @@ describe('config/vm-run.sh', { skip }, () => {
     await run('ippool release 10.33.0.50');
   });
 
+  it('vm-run.sh prints a warning with quotes without backslashes', async () => {
+    await api('POST', 'networks', { name: 'back', cidr: '10.34.0.0/24', gateway: 'first', unique_mac: true });
+    const nics = [
+      { name: 'eth0', networks: ['shared'], primary: true },
+      { name: 'eth1', networks: ['back'], mac: '52:54:00:00:00:09' },
+    ];
+    await api('PUT', 'vms/a', { nics });
+    await assertRefused('IPPOOL_VM_NETWORK=shared vm-run.sh run a --bridge br0 -- false', 1, /serve NIC "eth0": /);
+  });
+
   for (const shell of ['sh', 'bash', 'bash --posix']) {
     it(`vm-run.sh changes only its documented variables under ${shell}`, async () => {
       const names = new Set(readFileSync(VM_RUN, 'utf8').match(/\b[a-z_]+(?==)/g));
