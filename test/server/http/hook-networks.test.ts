@@ -127,6 +127,14 @@ describe('a hook that names other networks for when the first is full', () => {
     await api.post('/api/v1/networks/wide/merge').send({ prefix_length: 27 }).expect(200);
   });
 
+  it('renaming or deleting one of the networks warns even while it is empty', async () => {
+    const { api, start } = await makeSite();
+    await start('a', 'dmz+dmz2');
+    const renamed = await api.patch('/api/v1/networks/dmz2').send({ name: 'spare' }).expect(200);
+    assert.match(renamed.headers.warning ?? '', /dmz2/);
+    assert.match((await api.delete('/api/v1/networks/spare')).headers.warning ?? '', /spare/);
+  });
+
   it('the networks can be merged, with a warning about the name that ends', async () => {
     const { api, start } = await makeSite();
     await api.post('/api/v1/networks').send({ name: 'dmz3', cidr: '10.2.0.16/28', strategy: 'lowest' }).expect(201);

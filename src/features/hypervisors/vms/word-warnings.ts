@@ -1,12 +1,13 @@
 /*
  * A hook names its network with a word: the ID, the name, or the CIDR. `default` is an ID or a name like any other. If a change makes such a
  * word lead nowhere, the hook's VMs no longer start, and if it leads elsewhere, they get second addresses. ippool does not know which word a
- * hook uses, so it warns of each one, unless the network is empty.
+ * hook uses, so it warns of each one, unless the network is empty and no hook has named it beside another.
  */
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { TenantTable } from '../../../core/access/tenant-table.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
+import { markOf } from '../../../core/own-labels.ts';
 import type { NetworksReshaped } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isPoolEvent } from '../../../core/pool/reducer.ts';
@@ -78,7 +79,7 @@ class WordCheck {
 
   #ofRemoved(id: string): string[] {
     const network = this.#find(id);
-    return network && network.count > 0
+    return network && isNamedByHooks(network)
       ? [mustUse(this.#wordsOf(network), 'another network')]
       : this.#ofEndedForwarding(id);
   }
@@ -125,7 +126,7 @@ class WordCheck {
   }
 
   #isUsed(network: Network): boolean {
-    return network.count > 0 || this.#forwardingTarget(network.id) !== undefined;
+    return isNamedByHooks(network) || this.#forwardingTarget(network.id) !== undefined;
   }
 
   /** The network to which requests for a renumbered network go, if VMs use it. */
@@ -147,4 +148,9 @@ class WordCheck {
 
 function mustUse(lost: readonly string[], replacement: string): string {
   return `After this change, hooks and programs that refer to the network as ${lost.join(' or ')} must use ${replacement}`;
+}
+
+/** A hook that names several networks starts no VM while one of them is unknown, even an empty one. */
+function isNamedByHooks({ count, settings }: Network): boolean {
+  return count > 0 || markOf(settings.meta, 'alternatives') !== undefined;
 }
