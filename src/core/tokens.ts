@@ -9,7 +9,6 @@ import { newId } from './engine/id.ts';
 import { peopleOf, type Scope } from './engine/scope/scope.ts';
 import type { Core } from './engine/core.ts';
 import { tenantRealm } from './roster/realm.ts';
-import type { Roster } from './roster/roster.ts';
 
 export type { TenantSet, Token };
 
@@ -19,11 +18,9 @@ export type RequestedToken = Omit<TokenSpec, 'people'>;
 /** The use cases of tokens and tenants. They handle only the digests of secrets, never the secrets themselves. */
 export class Tokens {
   readonly #core: Core;
-  readonly #roster: Roster;
 
-  constructor(core: Core, roster: Roster) {
+  constructor(core: Core) {
     this.#core = core;
-    this.#roster = roster;
   }
 
   async list(scope?: Scope): Promise<Token[]> {
@@ -109,7 +106,7 @@ export class Tokens {
 
   /** An awaited host of a tenant holds up that tenant's networks, so a network that leaves the tenant would lose this protection. */
   #refuseAwaited(tenant: string): void {
-    const hosts = awaitedHostsOf(this.#roster.awaited.filter(({ realm }) => realm === tenantRealm(tenant)));
+    const hosts = awaitedHostsOf(this.#core.roster.awaited.filter(({ realm }) => realm === tenantRealm(tenant)));
     if (hosts.length === 0) return;
     const text =
       `The tenant ${tenant} must keep its networks while ippool waits for ${firstFew(hosts)} after a loss of data. ` +

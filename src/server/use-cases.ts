@@ -457,7 +457,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     imports: new Imports({ ...core, atOnce, destructions, realized }),
     exports: new Exports(core, reducers),
     backups: new Backups(core, reducers),
-    tokens: new Tokens(core, roster),
+    tokens: new Tokens(core),
     accounts: new Accounts(core),
     ovn: ovnUseCases(core, forwarding),
     changes,

@@ -73,8 +73,3 @@ export function affectedByAll(all: readonly LocatedAllocation[], nextOwner?: Own
     owners: [...new Set(owners)].filter((key) => key !== undefined),
   };
 }
-
-/** Returns the `affected` callback for a change of one allocation. */
-export function affectedBy(find: () => LocatedAllocation): () => Affected {
-  return () => affectedByAll([find()]);
-}

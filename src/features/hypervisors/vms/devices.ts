@@ -10,7 +10,7 @@ import type { Origin } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { notFoundError } from '../../../core/allocations/address-errors.ts';
 import { decideRequest } from '../../../core/allocations/allocation-request.ts';
-import { affectedBy, type Decision } from '../../../core/engine/commit/decision.ts';
+import { affectedByAll, type Decision } from '../../../core/engine/commit/decision.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { type ChangeOptions, commitOnLatest } from './commit.ts';
 import type { VmOptions } from './options.ts';
@@ -42,7 +42,7 @@ export class Devices {
       const old = visibility.findAllocation(scope, id);
       if (!old) throw notFoundError({ id: id.slice(0, 64) });
       const network = this.#networkOf(scope, place, old.network.vrf);
-      return { ...affectedBy(() => old)(), networks: [...new Set([old.network, network])], old, network };
+      return { ...affectedByAll([old]), networks: [...new Set([old.network, network])], old, network };
     };
     return commitOnLatest(
       transactions,
