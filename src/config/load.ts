@@ -11,7 +11,7 @@ import { ServerTls, certificateFiles } from './server-tls.ts';
 import { environment, setIn, timeScaleIn, withoutEffect } from './environment.ts';
 import { readClusterFile } from './cluster-file.ts';
 import { apiUrlOf, hostsOf, memberEndpointOf, memberOf, settingsOfFile } from './cluster-settings.ts';
-import { monitoringSettings } from './monitoring-settings.ts';
+import { monitoringSettings, tracingWarnings, withoutUnusableCollector } from './monitoring-settings.ts';
 import { oidcSettings } from './oidc-settings.ts';
 import { PoolError } from '../base/errors.ts';
 import { SERVE_SETTINGS } from './settings.ts';
@@ -43,7 +43,7 @@ export function loadConfig(
   const cluster = typeof flags.cluster === 'string' ? readClusterFile(flags.cluster) : undefined;
   const values = new SettingValues({
     flags,
-    env,
+    env: withoutUnusableCollector(env),
     file: path === undefined ? undefined : { path, values: readSettingsFile(path) },
     cluster: cluster && { path: String(flags.cluster), values: settingsOfFile(cluster) },
   });
@@ -111,7 +111,11 @@ export function loadConfig(
     ...monitoringSettings(values, env, served),
     notifySocket: env.NOTIFY_SOCKET,
     journalStream: env.JOURNAL_STREAM,
-    withoutEffect: [...withoutEffect(env, SERVE_SETTINGS), ...(isPlatformIgnored ? [PLATFORM_IGNORED] : [])],
+    withoutEffect: [
+      ...withoutEffect(env, SERVE_SETTINGS),
+      ...tracingWarnings(values, env),
+      ...(isPlatformIgnored ? [PLATFORM_IGNORED] : []),
+    ],
   };
 }
 

@@ -72,6 +72,11 @@ export class SettingValues {
     return this.#values.get(name)?.value;
   }
 
+  /** The flag, variable, or file that has set a value, as a message names it. */
+  sourceOf(name: SettingName): string | undefined {
+    return this.#values.get(name)?.source;
+  }
+
   /** Returns those of `names` that are set and not false, each with the rank of its source; 0 has the highest precedence. */
   ranked<Name extends SettingName>(names: readonly Name[]): (readonly [Name, number])[] {
     return names.flatMap((name) => {

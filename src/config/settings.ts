@@ -385,7 +385,6 @@ const GROUPS = {
     otlp: {
       parser: PARSERS.collectorUrl,
       variable: 'OTEL_EXPORTER_OTLP_ENDPOINT',
-      field: 'otlp',
       help: 'URL of an OpenTelemetry collector that receives a span for each request',
     },
     'log-level': {

@@ -85,6 +85,31 @@ describe('the environment of the service', () => {
     assert.deepEqual(read({ IPPOOL_RUN_DIR: '/home/a/.ippool-hook' }), read({}));
   });
 
+  it('an inherited OTEL_EXPORTER_OTLP_ENDPOINT that is not an HTTP URL is ignored with a warning', () => {
+    for (const OTEL_EXPORTER_OTLP_ENDPOINT of ['collector:4317', 'grpc://collector:4317']) {
+      const env = { OTEL_EXPORTER_OTLP_ENDPOINT };
+      assert.equal(read(env).otlp, undefined);
+      assert.match(read(env).withoutEffect.join(), /^OTEL_EXPORTER_OTLP_ENDPOINT is ignored/);
+
+      const { otlp, withoutEffect: warnings } = read(env, { otlp: 'http://a:4318' });
+      assert.deepEqual([otlp, warnings], ['http://a:4318', []]);
+    }
+    assert.throws(() => read({ IPPOOL_OTLP: 'collector:4317' }), { code: 'usage' });
+  });
+
+  it('OTEL_SDK_DISABLED=true turns traces off, with a warning only if a setting of ippool asks for them', () => {
+    for (const OTEL_EXPORTER_OTLP_ENDPOINT of ['http://a:4318', 'a:4317']) {
+      const { otlp, withoutEffect: warnings } = read({ OTEL_SDK_DISABLED: 'TRUE', OTEL_EXPORTER_OTLP_ENDPOINT });
+      assert.deepEqual([otlp, warnings], [undefined, []]);
+    }
+
+    const flags = { otlp: 'http://a:4318' };
+    const disabled = read({ OTEL_SDK_DISABLED: 'true' }, flags);
+    assert.equal(disabled.otlp, undefined);
+    assert.match(disabled.withoutEffect.join(), /^--otlp has no effect/);
+    assert.equal(read({ OTEL_SDK_DISABLED: 'false' }, flags).otlp, flags.otlp);
+  });
+
   it('RUST_LOG=debug turns on request logging, for compatibility with the Rust implementation of ippool', () => {
     const table: readonly (readonly [string, boolean])[] = [
       ['debug', true],

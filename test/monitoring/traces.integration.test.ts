@@ -97,14 +97,17 @@ describe('--otlp', () => {
     );
   });
 
-  it('a server started with --otlp exits and names the npm package to install if the OpenTelemetry exporter is missing', async () => {
+  it('without the OpenTelemetry exporter, --otlp stops the server and an inherited variable only warns; both name the npm package', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-alone-'));
     try {
-      const started = startServer({
-        args: ['--memory', '--otlp', 'http://127.0.0.1:1'],
-        command: [process.execPath, copyProgram(folder)],
-      });
+      const command = [process.execPath, copyProgram(folder)];
+      const started = startServer({ args: ['--memory', '--otlp', 'http://127.0.0.1:1'], command });
       await assert.rejects(started, /exited with 2: .*npm install @opentelemetry\/exporter-trace-otlp-http/s);
+
+      const env = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1' };
+      const server = await startServer({ args: ['--memory'], command, env });
+      await server.stop();
+      assert.match(server.stdout(), /OTEL_EXPORTER_OTLP_ENDPOINT is ignored.*npm install @opentelemetry/);
     } finally {
       rmSync(folder, { recursive: true, force: true });
     }

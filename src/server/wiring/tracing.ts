@@ -1,5 +1,6 @@
 import type { SpanExporter } from '@opentelemetry/sdk-trace';
 import type { Config } from '../../config/config.ts';
+import { INHERITED_COLLECTOR } from '../../config/monitoring-settings.ts';
 import { PoolError } from '../../base/errors.ts';
 import { packageVersion } from '../../base/process/version.ts';
 import type { HttpLog } from '../http/error-handler.ts';
@@ -13,12 +14,25 @@ interface Package {
 }
 
 /** Creates the span exporter for `--otlp`, or returns undefined without it. @throws PoolError `usage` if the package is missing */
-export async function spansTo({ otlp, nodeId }: Config, log: HttpLog): Promise<SpanTracer | undefined> {
+export async function spansTo(
+  { otlp, isOtlpInherited, nodeId }: Config,
+  log: HttpLog,
+): Promise<SpanTracer | undefined> {
   if (otlp === undefined) return undefined;
-  const loaded = (await import(PACKAGE).catch((cause: unknown) => {
-    const text = `--otlp needs a package that is not installed: run npm install ${PACKAGE} next to ippool, or omit --otlp`;
-    throw new PoolError('usage', text, { field: '--otlp' }, cause);
-  })) as Package;
+
+  let loaded: Package;
+  try {
+    loaded = (await import(PACKAGE)) as Package;
+  } catch (cause) {
+    const missing = `a package that is not installed: run npm install ${PACKAGE} next to ippool`;
+    if (!isOtlpInherited) {
+      throw new PoolError('usage', `--otlp needs ${missing}, or omit --otlp`, { field: '--otlp' }, cause);
+    }
+
+    log.warn({}, `${INHERITED_COLLECTOR} is ignored, because traces need ${missing}, or set OTEL_SDK_DISABLED=true`);
+    return undefined;
+  }
+
   const exporter = new loaded.OTLPTraceExporter({ url: `${otlp.replace(/\/$/, '')}/v1/traces` });
   const { SpanTracer } = await import('./spans.ts');
   return new SpanTracer({ exporter, version: packageVersion(), node: nodeId, log });
