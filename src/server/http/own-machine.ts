@@ -1,4 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import type { ContainerNetwork } from '../../base/linux/container-network.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import type { Range } from '../../base/net/range.ts';
@@ -44,7 +45,7 @@ export class OwnMachine {
     const { socket, headers } = request;
     if (!isForwarded(headers)) return this.#locatePeer(request);
     const proxy = socket.remoteAddress ?? '';
-    if (!this.#isTrustedProxy(proxy)) return 'elsewhere';
+    if (!this.#isOnSocket(socket) && !this.#isTrustedProxy(proxy)) return 'elsewhere';
 
     // A proxy sets one of the headers, and passes on the others as its client has written them. So all of them must agree.
     const clients = forwardedClients(headers);
@@ -57,7 +58,7 @@ export class OwnMachine {
 
   /** Locates the other end of the connection. */
   #locatePeer({ socket, headers }: IncomingMessage): CallerPlace {
-    if (this.#options.isOnSocket) return 'own_machine';
+    if (this.#isOnSocket(socket)) return 'own_machine';
     const { remoteAddress = '' } = socket;
     const place = this.#locateAddress(remoteAddress, headers);
 
@@ -66,9 +67,14 @@ export class OwnMachine {
     return isUnlisted && !this.#surroundings().container ? 'own_machine' : place;
   }
 
+  /** A server on a Unix socket may have TCP connections too, on its metrics port. */
+  #isOnSocket({ remoteAddress }: Socket): boolean {
+    return this.#options.isOnSocket && remoteAddress === undefined;
+  }
+
   #isTrustedProxy(text: string): boolean {
     const address = parsePeer(text);
-    return this.#options.isOnSocket || (address !== undefined && isOneOf(address, this.#options.proxies));
+    return address !== undefined && isOneOf(address, this.#options.proxies);
   }
 
   /** @param proxy the address of the trusted proxy that has named this address */

@@ -64,6 +64,9 @@ describe('a server on a Unix socket', () => {
     ['a program', undefined, {}, 'own_machine'],
     ["a proxy's local client", undefined, { 'x-real-ip': '127.0.0.1' }, 'own_machine'],
     ["a proxy's remote client", undefined, { 'x-real-ip': '10.1.0.9' }, 'elsewhere'],
+    ['loopback on the metrics port', '127.0.0.1', {}, 'own_machine'],
+    ['a neighbor on the metrics port', '10.1.0.9', {}, 'elsewhere'],
+    ['a neighbor that poses as a proxy on the metrics port', '10.1.0.9', { 'x-real-ip': '10.1.0.5' }, 'elsewhere'],
   ];
   check(SERVER, rows, true);
 });

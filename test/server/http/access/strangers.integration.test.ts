@@ -86,8 +86,9 @@ describe('a server without tokens on a LAN', { skip: missingMachine() || missing
     await machine.run('ip -n stranger address delete fd00:7::3/64 dev eth0');
   });
 
-  it("a web page in this machine's browser is refused through a proxy before a Unix socket", async () => {
-    await machine.start('ippool serve --memory --socket ippool.sock --allow-host ipam.example.com', 'socket.log');
+  it('with a Unix socket, a web page is refused through a proxy, and another machine on the metrics port', async () => {
+    const settings = '--allow-host ipam.example.com --metrics-port 0.0.0.0:9091';
+    await machine.start(`ippool serve --memory --socket ippool.sock ${settings}`, 'socket.log');
     await machine.until('curl -sSf --unix-socket ippool.sock localhost/readyz');
     const send = (flags: string) => status('', `localhost${NETWORKS}`, `--unix-socket ippool.sock ${flags}`);
     const proxied = "-H 'X-Forwarded-For: 127.0.0.1'";
@@ -96,6 +97,9 @@ describe('a server without tokens on a LAN', { skip: missingMachine() || missing
     assert.equal(await send(`${proxied} -H 'Host: rebound.example'`), 403);
     assert.equal(await send(`${proxied} -H 'Host: ipam.example.com' -H 'Origin: https://ipam.example.com'`), 200);
     assert.equal(await send("-H 'Host: any.example'"), 200);
+
+    await machine.until('curl -sSf 10.7.0.2:9091/metrics');
+    assert.equal(await status(STRANGER, '10.7.0.2:9091/metrics'), 401);
   });
 
   it('doctor does not say that other machines have access', async () => {
