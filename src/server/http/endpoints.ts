@@ -80,13 +80,14 @@ export function createRouter<Table extends Operations>(
       // While the body was on its way, a token may have been revoked, or the first one created.
       if (hasBody(ctx) && needsCaller) ctx.state.scope = untilAbandoned(ctx, await caller.identify());
       if (read.ignored) reportIgnored(ctx, read.ignored);
+      ctx.state.isDryRun = input.query.dry_run === true;
       ctx.state.addNames = addNames?.(operationId, input, ctx);
 
       const recheck = () => caller.watch(ctx.res, scopeOf(ctx));
       if (needsCaller) ctx.res.once(WAITS, recheck);
       await handle(ctx, input);
 
-      if (published && needsCaller && method !== 'get' && !isDryRun(input.query)) {
+      if (published && needsCaller && method !== 'get' && !ctx.state.isDryRun) {
         const warning = await published(scopeOf(ctx));
         if (warning !== undefined) addWarnings(ctx, warning);
       }
@@ -159,8 +160,4 @@ function refuseIfMatch({ req: { headers } }: Context): void {
   if ((headers['if-match'] ?? '*') === '*') return;
   const text = 'If-Match is not supported here: only networks and reservations have ETags. Send the request without it';
   throw new PoolError('invalid_request', text, { field: 'If-Match' });
-}
-
-function isDryRun(query: object): boolean {
-  return 'dry_run' in query && query.dry_run === true;
 }

@@ -33,7 +33,7 @@ export class SameMacs {
   report(ctx: Context): void {
     if (this.#found.length === 0) return;
 
-    if (ctx.query.dry_run !== 'true') {
+    if (!ctx.state.isDryRun) {
       for (const { facts } of this.#found) this.#log.warn(facts, 'two VMs in a network have the same MAC');
     }
     // A join secret must not learn the IDs of other hosts' VMs.

@@ -65,6 +65,17 @@ describe('the warnings of a dry run', () => {
     });
   }
 
+  it('a shared MAC is logged only after a change, however a dry run is spelled', async () => {
+    const { log, send } = await start();
+    const logged = () => log.filter(({ message }) => message.includes('same MAC')).length;
+    const body = { nic_edits: [{ mac: MAC }] };
+    for (const query of ['dry_run=true', 'dry_run=1', 'dry_run']) await send('patch', `/vms/db?${query}`, body);
+    assert.equal(logged(), 0);
+
+    await send('patch', '/vms/db?dry_run=false', body);
+    assert.equal(logged(), 1);
+  });
+
   it('an exclusion that leaves an address causes no warning', async () => {
     const { preview } = await start();
     assert.deepEqual(await preview('patch', '/networks/lan', { excluded: ['10.1.0.5-10.1.0.254'] }), []);
