@@ -128,6 +128,23 @@ describe('a body', () => {
     }
   });
 
+  it('a body may have 1,000 levels of nesting, but not 1,001', async () => {
+    const { api } = await start();
+    const send = (levels: number) =>
+      api
+        .post(ALLOCATE)
+        .type('json')
+        .send(`{"vm_id":"a","custom_fields":${'['.repeat(levels - 1)}${']'.repeat(levels - 1)}}`);
+    assert.equal((await send(1000)).status, 201);
+    assert.match((await send(1001)).body.error, /more than 1000 levels/);
+
+    const shortest = await api
+      .post(ALLOCATE)
+      .type('json')
+      .send('['.repeat(1001) + ']'.repeat(1001));
+    assert.match(shortest.body.error, /more than 1000 levels/);
+  });
+
   it('the last of two equal keys in a JSON request body wins, whatever the size of the body', async () => {
     const { api } = await start();
     for (const gap of ['', ' '.repeat(20_000)]) {

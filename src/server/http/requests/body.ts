@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
-import { BODY_LIMIT } from '../../../api/values/limits.ts';
+import { BODY_LIMIT, MAX_LEVELS } from '../../../api/values/limits.ts';
 import type { Validated } from '../../../api/validation/validate.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { bodyError, tooLarge, validOf } from './json.ts';
@@ -14,6 +14,9 @@ import { hasSmallBody, smallBodyReader } from './small-body.ts';
  * parameters.ts parses the path and the query. Files such as allocation-body.ts and network-body.ts convert a valid body, and check the
  * rules that a schema cannot express.
  */
+
+/** koa-bodyparser does not limit nesting, so it gets only bodies of at most this many bytes. Each level takes two brackets. */
+const SHALLOW = 2 * MAX_LEVELS;
 
 const JSON_TYPE = /^application\/(?:[\w.+-]+\+)?json\s*(?:;|$)/i;
 
@@ -34,7 +37,7 @@ export function bodyReader(limit = BODY_LIMIT): BodyReader {
     refuseHeaders(ctx.req.headers, limit);
     let body: unknown;
     try {
-      body = await (hasSmallBody(ctx.req.headers) ? readSmall(ctx) : readBytes(ctx).then(parsedBody));
+      body = await (hasSmallBody(ctx.req.headers, SHALLOW) ? readSmall(ctx) : readBytes(ctx).then(parsedBody));
     } catch (error) {
       throw bodyError(error as Error, limit);
     }

@@ -3,12 +3,12 @@ import type { Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
 import { requireUtf8 } from './json.ts';
 
-/** Bodies of up to this many bytes are parsed in one step. They cannot take long, however deeply they nest. */
+/** A body of up to this many bytes cannot take long. */
 const SMALL = 4096;
 
-/** Whether a body is known to be small enough to parse in one step, as nearly all are. */
-export function hasSmallBody(headers: IncomingHttpHeaders): boolean {
-  return Number(headers['content-length']) <= SMALL && headers['content-encoding'] === undefined;
+/** Whether a body is known to be small, as nearly all are. @param limit in bytes */
+export function hasSmallBody(headers: IncomingHttpHeaders, limit = SMALL): boolean {
+  return Number(headers['content-length']) <= limit && headers['content-encoding'] === undefined;
 }
 
 /** Makes a reader that parses JSON with koa-bodyparser, and refuses invalid UTF-8. The caller checks the Content-Type. */

@@ -136,14 +136,13 @@ function refuseUnreadable(cause: ParseError, socket: Socket, ids: RequestIds): v
     return;
   }
 
-  const [status, reason] = UNREADABLE[cause.code ?? ''] ?? [400, 'Bad Request'];
-  refuse(
-    socket,
-    ids.next(),
-    status,
-    reason,
-    new PoolError('invalid_request', `The request is not valid HTTP/1.1 (${cause.code ?? 'unknown'})`),
-  );
+  const { code = 'unknown' } = cause;
+  const [status, reason, text] = OVER_LIMIT[code] ?? [
+    400,
+    'Bad Request',
+    `The request is not valid HTTP/1.1 (${code})`,
+  ];
+  refuse(socket, ids.next(), status, reason, new PoolError('invalid_request', text));
 }
 
 function refuse(socket: Socket, id: string, status: number, reason: string, error: PoolError): void {
@@ -167,9 +166,17 @@ const noTlsError = () =>
   new PoolError('invalid_request', 'This port uses TLS: write https:// instead of http://', { reason: 'tls_required' });
 const noProxyError = () => new PoolError('method_not_allowed', 'CONNECT is not supported: this is not a proxy');
 
-const UNREADABLE: Readonly<Record<string, readonly [number, string]>> = {
-  HPE_HEADER_OVERFLOW: [431, 'Request Header Fields Too Large'],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, 'Request Timeout'],
+const OVER_LIMIT: Readonly<Record<string, readonly [status: number, reason: string, text: string]>> = {
+  HPE_HEADER_OVERFLOW: [
+    431,
+    'Request Header Fields Too Large',
+    `The URL and the headers take more than ${LIMITS.maxHeaderSize / 1024} KiB together: send a shorter URL or token, or delete this host's cookies`,
+  ],
+  ERR_HTTP_REQUEST_TIMEOUT: [
+    408,
+    'Request Timeout',
+    `The request arrived too slowly: send its headers within ${LIMITS.headersTimeout / 1000} s, and all of it within ${LIMITS.requestTimeout / 1000} s`,
+  ],
 };
 
 function urlOf(scheme: 'http' | 'https', { address, family, port }: AddressInfo): string {

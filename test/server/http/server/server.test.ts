@@ -54,6 +54,13 @@ describe('the connection', () => {
     assert.deepEqual(statuses(text), [400, 413, 201, 200]);
   });
 
+  it('the 431 for long headers names the limit', async (t) => {
+    const { url } = await startApp(t);
+    const { status, body } = await sendRaw(url, call('GET', '/livez', `X-Long: ${'a'.repeat(9000)}\r\n`));
+    assert.equal(status, 431);
+    assert.match(body, /The URL and the headers take more than 8 KiB/);
+  });
+
   it('a response to HEAD has no body, whatever the route', async (t) => {
     const { url } = await startApp(t);
     const head = 'HEAD /livez HTTP/1.1\r\nHost: a\r\n\r\n';
