@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import request from 'supertest';
 import { Client } from '../../src/client/client.ts';
 import { take } from '../../src/web/lists.ts';
+import { type Certificates, makeCertificates } from '../support/programs/certificates.ts';
 import { openPage } from '../support/programs/chromium.ts';
 import { freePorts } from '../support/programs/etcd.ts';
 import { missingNginx, startNginx } from '../support/programs/nginx.ts';
@@ -16,12 +20,16 @@ const MANUAL = readFileSync(new URL('../../docs/operate/reverse-proxy.md', impor
 const SERVE = ['--memory', '--trusted-proxy', '127.0.0.1'];
 
 /** Starts nginx as the manual configures it. Everything outside of /ippool/ is an error. */
-async function startProxy(t: TestContext, port: number, upstream: string): Promise<string> {
+async function startProxy(t: TestContext, port: number, upstream: string, tls?: Certificates): Promise<string> {
   const location = /```nginx\n(.*?)```/s.exec(MANUAL)![1]!.replace('http://127.0.0.1:8080', upstream);
   const origin = `http://127.0.0.1:${port}`;
-  const nginx = await startNginx(`server { listen 127.0.0.1:${port}; location / { return 410; } ${location} }`, origin);
+  const ssl = tls ? `ssl; ssl_certificate ${tls.cert}; ssl_certificate_key ${tls.key}` : '';
+  const nginx = await startNginx(
+    `server { listen 127.0.0.1:${port} ${ssl}; location / { return 410; } ${location} }`,
+    origin,
+  );
   t.after(() => nginx.stop());
-  return `${origin}/ippool`;
+  return `${tls ? 'https' : 'http'}://127.0.0.1:${port}/ippool`;
 }
 
 async function start(t: TestContext) {
@@ -52,6 +60,18 @@ describe('below a path of nginx', { skip: missingNginx() }, () => {
     const root = await fetch(url);
     const { servers } = await follow((await root.json()).links.openapi, root);
     assert.equal((await follow(`${servers[0].url}/api/v1/networks`, root)).length, 2);
+  });
+
+  it("behind an nginx path prefix with TLS, the NetBox API's links keep HTTPS", async (t) => {
+    const server = await startServer({ args: [...SERVE, '--netbox'] });
+    t.after(() => server.stop());
+    const [port = 0] = await freePorts(1);
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'ippool-proxy-'));
+    const tls = makeCertificates(folder.path);
+    const url = await startProxy(t, port, server.url, tls);
+
+    const { body } = await request(url).get('/netbox/api/ipam/prefixes/').ca(readFileSync(tls.ca)).expect(200);
+    assert.ok(body.results[0].url.startsWith(`${url}/netbox/api/ipam/prefixes/`), body.results[0].url);
   });
 
   it('behind an nginx path prefix, a CIDR or a VM ID keeps its escaped characters in a path and in a query', async (t) => {
