@@ -67,6 +67,7 @@ import { whyHandlers } from './routes/why.ts';
 import { type Refuse, type RequestHandler, createRefuser } from './send.ts';
 import { Templates } from './requests/templates.ts';
 import { unrouted } from './unrouted.ts';
+import { fitWarnings } from './warning.ts';
 
 /*
  * This folder turns HTTP requests into calls of the use cases. `createHandler` builds the request listener from `AppOptions`, and server/
@@ -105,6 +106,7 @@ export function createApp(options: AppOptions): Koa {
   const admit = admission(options);
   app.use(sendStreams);
   if (requests) app.use(countRequests(requests));
+  app.use(fitWarnings(log));
   app.use(hookLines);
   app.use(errorHandler(log, logRequests));
   if (allowedOrigins.length > 0) app.use(allowOrigins(allowedOrigins));

@@ -15,10 +15,13 @@ const SESSION = '__Host-ippool';
 const SESSION_VALUES: Readonly<RegExp> = new RegExp(`(?<=(?:^|; )${SESSION}(?:-\\d+)?=)[^;]+`, 'g');
 /** Limits the decryptions that one request can cause. */
 const MAX_SESSIONS = 32;
-/** Browsers silently ignore a larger cookie. */
-const MAX_COOKIE = 4096;
+/** With a longer cookie, the headers of the response could exceed 4 KiB, which nginx turns into a 502. */
+const MAX_COOKIE = 2900;
 /** Anyone can make a cookie with a key of their own, so its expansion needs a limit, in bytes. */
-const MAX_CREDENTIAL = 16 * MAX_COOKIE;
+const MAX_CREDENTIAL = 64 * 1024;
+/** These match the claims of an ID token, which stand between its header and its signature: in Base64, and as JSON. */
+const ENCODED_CLAIMS = /(?<=\.)eyJ[\w-]*(?=\.)/;
+const DECODED_CLAIMS = /(?<=\.)\{".*(?=\.)/s;
 
 /**
  * Returns the credential of the request's session: an ID token from the OIDC provider, or one of our tokens. Without the right key, there
@@ -32,7 +35,7 @@ export function sessionOf(request: IncomingMessage): string | undefined {
   const cookies = request.headers.cookie?.match(SESSION_VALUES)?.slice(0, MAX_SESSIONS) ?? [];
   const packed = cookies.map((cookie) => decryptWithKey(cookie, key)).find((each) => each !== undefined);
   try {
-    return packed && inflateRawSync(packed, { maxOutputLength: MAX_CREDENTIAL }).toString();
+    return packed && unpack(packed);
   } catch {
     return undefined;
   }
@@ -50,9 +53,20 @@ export function newSession(
   credential: string,
   seconds: number,
 ): { readonly cookie: string; readonly key: string } {
-  // An ID token is in Base64 already. Without compression, encoding it again would make it a third longer.
-  const { encrypted, key } = encryptWithNewKey(deflateRawSync(credential));
+  const { encrypted, key } = encryptWithNewKey(pack(credential));
   return { cookie: cookieText(sessionName(host), encrypted, seconds), key };
+}
+
+/** Compresses a credential. The claims of an ID token are decoded first, because Base64 hides their repetitions. */
+function pack(credential: string): Buffer {
+  return deflateRawSync(
+    credential.replace(ENCODED_CLAIMS, (claims) => Buffer.from(claims, 'base64url').toString('latin1')),
+  );
+}
+
+function unpack(packed: Buffer): string {
+  const text = inflateRawSync(packed, { maxOutputLength: MAX_CREDENTIAL }).toString();
+  return text.replace(DECODED_CLAIMS, (claims) => Buffer.from(claims, 'latin1').toString('base64url'));
 }
 
 /** Returns the value for `Set-Cookie` that deletes the session cookie. */
@@ -82,7 +96,7 @@ export function attemptNames({ headers }: IncomingMessage): string[] {
 export function cookieText(name: string, value: string, seconds: number): string {
   const text = `${name}=${value}`;
   if (text.length > MAX_COOKIE) {
-    const problem = `The ID token takes ${value.length} characters, which is too long for a cookie`;
+    const problem = `Even compressed, the ID token takes ${value.length} characters, which is too long for a cookie`;
     throw new PoolError('unauthorized', `${problem}: configure the provider to include fewer claims, such as groups`);
   }
   return `${text}; Path=/; Secure; HttpOnly; SameSite=Lax; Max-Age=${Math.max(0, Math.floor(seconds))}`;

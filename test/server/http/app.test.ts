@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import request from 'supertest';
+import { splitSessionKey } from '../../../src/api/values/session-key.ts';
 import { PoolError } from '../../../src/base/errors.ts';
+import { numbersFrom } from '../../../src/core/engine/id.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
+import { type BrowserLogin, loginRouter } from '../../../src/server/http/routes/login.ts';
+import { attemptName, sessionOf } from '../../../src/server/http/session.ts';
 import { assertError } from '../../support/error-response.ts';
 import { createTestApp } from '../../support/app.ts';
 
@@ -150,6 +156,94 @@ describe('a body', () => {
     for (const gap of ['', ' '.repeat(20_000)]) {
       const { body } = await api.post(ALLOCATE).type('json').send(`{"vm_id":"a"${gap},"vm_id":"b"}`);
       assert.equal(body.vm_id, 'b');
+    }
+  });
+});
+
+describe('the headers of a response', () => {
+  /** nginx answers with 502 if the headers take more. */
+  function assertFit({ headers }: request.Response): void {
+    const lines = Object.entries(headers).flatMap(([name, value]) => [value].flat().map((text) => `${name}: ${text}`));
+    // Node's client joins the lines of `Warning`.
+    const head = `HTTP/1.1 200 OK\r\n${lines.join('\r\n').replaceAll('", 299 ', '"\r\nWarning: 299 ')}\r\n\r\n`;
+    assert.ok(head.length < 4096, `${head.length} bytes`);
+  }
+
+  /** Completes a single sign-on whose ID token has this many groups of Entra ID. */
+  async function signOn(groups: number) {
+    const encoded = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
+    const random = (bytes: number) => randomBytes(bytes).toString('base64url');
+    const claims = { name: 'Zoë J. Doe', rh: random(200), groups: Array.from({ length: groups }, () => randomUUID()) };
+    const idToken = `${encoded({ alg: 'RS256', kid: random(20) })}.${encoded(claims)}.${random(256)}`;
+
+    const login = { finish: () => Promise.resolve({ idToken, seconds: 86_400 }) };
+    const authenticator = { bySession: () => Promise.resolve() };
+    const app = (await createTestApp())
+      .koa()
+      .use(loginRouter({ login, authenticator } as unknown as BrowserLogin).routes());
+    const state = random(32);
+    const response = await request(app.callback())
+      .get(`/login/callback?state=${state}`)
+      .set('Cookie', `${attemptName(state)}=${encoded({ next: `/${'a'.repeat(255)}` })}`);
+    return { idToken, response };
+  }
+
+  it("an import's warnings stay below 4 KiB, and those that do not fit are logged", async () => {
+    const { api, log } = await start({ random: numbersFrom('import') });
+    const networks = Array.from({ length: 12 }, (_, index) => ({ cidr: `224.0.${index}.0/24` }));
+    const allocations = Array.from({ length: 12 }, (_, index) => ({
+      ip: `172.16.0.${index + 2}`,
+      vm_id: `vm${index}`.padEnd(128, 'x'),
+      mac: '52:54:00:00:00:01',
+      hostname: `vm_${index}`.padEnd(200, 'x'),
+    }));
+    await api.patch('/api/v1/networks/default').send({ domain: 'vm.test' }).expect(200);
+    const response = await api.post('/api/v1/import').send({ networks, allocations });
+    assert.equal(response.status, 200, response.text);
+
+    assertFit(response);
+    assert.match(response.get('Warning') ?? '', /multicast.*is also used by.*see the server's log"$/is);
+    assert.match(JSON.stringify(log.at(-1)?.facts.warnings), /no DNS record/);
+  });
+
+  it('the responses to a host stay below 4 KiB while 500 hosts are awaited', async () => {
+    const waitFor = Array.from({ length: 500 }, (_, index) => `hypervisor-${index}.example.com`);
+    const { api } = await start({ waitFor });
+    const [host = '', other = ''] = waitFor;
+    assertFit(await api.post(ALLOCATE).send({ vm_id: 'a', host }).expect(503));
+    assertFit(
+      await api
+        .post('/api/v1/reconcile')
+        .send({ host, live: ['a'], complete: true })
+        .expect(200),
+    );
+    assertFit(await api.post('/api/v1/reconcile/offer').send({ host, allocations: [], complete: true }).expect(200));
+    assertFit(
+      await api
+        .put(`/api/v1/hosts/${other}`)
+        .send({ bindings: [{ networks: ['default'] }] })
+        .expect(200),
+    );
+  });
+
+  it('an ID token of 4,000 characters becomes a session with headers below 4 KiB', async () => {
+    const { idToken, response } = await signOn(62);
+    assert.ok(idToken.length > 4000, String(idToken.length));
+    assertFit(response);
+
+    const cookie = response.get('Set-Cookie')?.[0]?.split(';')[0];
+    const { key } = splitSessionKey(new URL(response.get('Location') ?? '', 'http://a').hash) ?? {};
+    assert.equal(sessionOf({ headers: { cookie, 'x-session-key': key } } as unknown as IncomingMessage), idToken);
+  });
+
+  it('a sign-in is refused with advice before its cookie takes the headers beyond 4 KiB', async () => {
+    for (let groups = 63; ; groups++) {
+      const { response } = await signOn(groups);
+      assertFit(response);
+      if (response.status === 302) continue;
+
+      assert.match(response.body.error, /too long for a cookie: configure the provider/);
+      break;
     }
   });
 });
