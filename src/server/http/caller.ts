@@ -19,13 +19,10 @@ export interface AccessRules {
   readonly stalls?: StallWatch | undefined;
 }
 
-/**
- * The access checks of one request, and the rule that a read sees every acknowledged write. Our routes and the mounted APIs share
- * them.
- */
+/** The access checks of one request, and the rule that a read sees every acknowledged write. Our routes and the mounted APIs share them. */
 export class Caller {
   /** The result of the last check that passed. */
-  scope: Scope | undefined;
+  #scope: Scope | undefined;
   readonly #rules: AccessRules;
   readonly #request: IncomingMessage;
   readonly #requestId: string;
@@ -45,28 +42,24 @@ export class Caller {
    * Identifies the caller, and counts the request against the caller's rate limits. For a read in a cluster, it then waits until this
    * node has caught up. Call it once, before reading the body.
    *
-   * @param setHeaders receives the rate limit headers, even if the request is refused
    * @param mayWait false for a probe or a stream that shares its operation with an ordinary read
    * @throws PoolError `rate_limited`, `store_unavailable`, or any error of {@link Identify}
    */
-  admit(setHeaders: (headers: Record<string, string>) => void, mayWait = true): Scope | Promise<Scope> {
+  async admit(ctx: Context, mayWait: boolean): Promise<Scope> {
     const { limits, revisions } = this.#rules;
-    const admitted = limits
-      ? limits.admit(this.#request, this.#operation, () => this.identify(), setHeaders)
-      : this.identify();
-    if (!revisions || !catchesUp(this.#operation)) return admitted;
-
-    // A stream gets later writes anyway, but only from a node that still receives them.
-    const isDeadStream = OPERATIONS_BY_ID[this.#operation].isStream === true && revisions.isCutOff;
-    return mayWait || isDeadStream ? this.#caughtUp(admitted, revisions) : admitted;
-  }
-
-  /** As {@link admit}, for Koa. The context gets the scope even if the node cannot catch up, because the error's details depend on it. */
-  async admitTo(ctx: Context, mayWait: boolean): Promise<Scope> {
+    const setHeaders = (headers: Record<string, string>) => ctx.set(headers);
     try {
-      return await this.admit((headers) => ctx.set(headers), mayWait);
+      const admitted = limits
+        ? limits.admit(this.#request, this.#operation, () => this.identify(), setHeaders)
+        : this.identify();
+      if (!revisions || !catchesUp(this.#operation)) return await admitted;
+
+      // A stream gets later writes anyway, but only from a node that still receives them.
+      const isDeadStream = OPERATIONS_BY_ID[this.#operation].isStream === true && revisions.isCutOff;
+      return await (mayWait || isDeadStream ? this.#caughtUp(admitted, revisions) : admitted);
     } finally {
-      ctx.state.scope = this.scope;
+      // The context gets the scope even if the node cannot catch up, because the error's details depend on it.
+      ctx.state.scope = this.#scope;
     }
   }
 
@@ -90,10 +83,10 @@ export class Caller {
   }
 
   #keep(scope: Scope): Scope {
-    this.scope = scope;
-    if (this.#catchUp) this.scope = { ...scope, catchUp: this.#catchUp };
-    if (this.#sender) this.scope = { sender: this.#sender, ...this.scope };
-    return this.scope;
+    this.#scope = scope;
+    if (this.#catchUp) this.#scope = { ...scope, catchUp: this.#catchUp };
+    if (this.#sender) this.#scope = { sender: this.#sender, ...this.#scope };
+    return this.#scope;
   }
 }
 

@@ -67,7 +67,7 @@ export function createRouter<Table extends Operations>(
       const caller = new Caller(rules, ctx.req, ctx.state.requestId as string, operationId);
       if (needsCaller) {
         const isStream = operation.isStream === true && acceptsStream(ctx);
-        const scope = await caller.admitTo(ctx, !isStream);
+        const scope = await caller.admit(ctx, !isStream);
         ctx.state.scope = untilAbandoned(ctx, scope);
         if (rules.revisions) await awaitRevision(ctx, scope, rules.revisions);
       }

@@ -41,7 +41,7 @@ export function sharedServicesOf(
     prefixOf: pathPrefixOf,
     admit: async (ctx: Context, operation: OperationId, { isProbe = false } = {}): Promise<Scope> => {
       ctx.state.operation = operation;
-      const scope = await callerOf(ctx).admitTo(ctx, !isProbe);
+      const scope = await callerOf(ctx).admit(ctx, !isProbe);
 
       refuseDryRuns(new URLSearchParams(ctx.querystring));
       if (ctx.method !== 'DELETE' || !hasBody(ctx)) return untilAbandoned(ctx, scope);

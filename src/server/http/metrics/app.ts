@@ -1,4 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import Koa from 'koa';
 import { METRICS_OPERATIONS } from '../../../api/operations/service.ts';
 import { anonymous } from '../access.ts';
@@ -7,12 +6,11 @@ import type { AppOptions } from '../app-options.ts';
 import { createRouter } from '../endpoints.ts';
 import { errorHandler, logLateErrors } from '../error-handler.ts';
 import { metricsHandlers } from '../routes/metrics.ts';
+import type { RequestHandler } from '../send.ts';
 import { unrouted } from '../unrouted.ts';
 
 /** Creates the request listener for a separate metrics port. It keeps working while the API's port refuses requests as overloaded. */
-export function createMetricsHandler(
-  options: AppOptions,
-): (request: IncomingMessage, response: ServerResponse) => unknown {
+export function createMetricsHandler(options: AppOptions): RequestHandler {
   const { log, logRequests, identify = anonymous, metrics } = options;
   const app = new Koa();
   logLateErrors(app, log);

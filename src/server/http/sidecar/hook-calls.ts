@@ -25,7 +25,7 @@ export interface HookServices {
   readonly hostLists: HostLists;
 }
 
-/** The response to a successful call. */
+/** The response to an allocation. */
 interface Reply {
   readonly status: number;
   readonly body: object;
@@ -114,7 +114,7 @@ export class SidecarCalls {
   }
 
   /** Looks up a VM's address in one network. Without a network, it returns the VM's main address, and prefers `default`. */
-  async get(scope: Scope, vm_id: string, { network, vrf }: InNetwork = {}): Promise<Reply> {
+  async get(scope: Scope, vm_id: string, { network, vrf }: InNetwork): Promise<object> {
     const { listing, vms } = this.#services;
     const owner = { vm_id, nic: '' };
     const found = await listing
@@ -123,7 +123,7 @@ export class SidecarCalls {
         if (network !== undefined || !isNotFound(error)) throw error;
         return vms.first(scope, vm_id, vrf);
       });
-    return { status: 200, body: this.#view(found) };
+    return this.#view(found);
   }
 
   /** Releases a VM's address in one network, or else the whole VM. Without a network, `ip` and `lifetime` select some of its addresses. */
@@ -131,20 +131,16 @@ export class SidecarCalls {
     scope: Scope,
     vmId: string,
     { network, ...options }: InNetwork & ReleaseConditions = {},
-  ): Promise<Reply> {
+  ): Promise<object> {
     const { allocations, vms } = this.#services;
     if (network !== undefined && network !== ALL_NETWORKS) {
-      const released = await allocations.release(scope, { ...options, network, owner: { vm_id: vmId, nic: '' } });
-      return { status: 200, body: viewReleased(released) };
+      return viewReleased(await allocations.release(scope, { ...options, network, owner: { vm_id: vmId, nic: '' } }));
     }
 
     const all = await vms.release(scope, { ...options, vmId, isSelective: network === undefined });
     const [first] = all;
     const isListed = all.length > 1 || network === ALL_NETWORKS;
-    return {
-      status: 200,
-      body: { ...(first && viewReleased(first)), ...(isListed && { released: all.map(viewAddress) }) },
-    };
+    return { ...(first && viewReleased(first)), ...(isListed && { released: all.map(viewAddress) }) };
   }
 
   /** Releases the addresses of one NIC, or of all NICs in one network, in one commit. */
@@ -153,14 +149,14 @@ export class SidecarCalls {
     vmId: string,
     { nic, network = ALL_NETWORKS, ...options }: InNetwork & ReleaseConditions & { readonly nic: string },
     findNetwork: (text: string) => Promise<Network>,
-  ): Promise<Reply> {
+  ): Promise<object> {
     const id = network === ALL_NETWORKS ? undefined : (await findNetwork(network)).id;
     const only = (located: LocatedAllocation) =>
       (nic === ALL_NICS || located.allocation.nic === nic) && (id ?? located.network.id) === located.network.id;
 
     const all = await this.#services.vms.release(scope, { ...options, vmId, only });
     const [first] = all;
-    return { status: 200, body: { ...(first && viewReleased(first)), released: all.map(viewAddress) } };
+    return { ...(first && viewReleased(first)), released: all.map(viewAddress) };
   }
 }
 

@@ -44,11 +44,11 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
       const scope = scopeOf(ctx);
       const conditions = { ip, vrf, host, lifetime };
       const find = (text: string) => networks.get(scope, text, vrf);
-      const { status, body } =
+      const released =
         nic === undefined
           ? await calls.release(scope, params.vm_id, { network, ...conditions })
           : await calls.releaseNic(scope, params.vm_id, { nic, network, ...conditions }, find);
-      respondJson(ctx, status, body);
+      respondJson(ctx, 200, released);
     },
 
     'DELETE /api/v1/ip/release-by-ip/{ip}': async (ctx, { params: { ip }, query: { network, vrf } }) => {
@@ -90,8 +90,7 @@ export function ipHandlers(services: Services): Handlers<typeof IP_OPERATIONS> {
     },
 
     'GET /api/v1/ip/{vm_id}': async (ctx, { params, query: { network, vrf } }) => {
-      const { status, body } = await calls.get(scopeOf(ctx), params.vm_id, { network, vrf });
-      respondJson(ctx, status, body);
+      respondJson(ctx, 200, await calls.get(scopeOf(ctx), params.vm_id, { network, vrf }));
     },
   };
 }
