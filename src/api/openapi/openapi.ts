@@ -1,4 +1,4 @@
-import { finish, mapStepwise, type Steps } from '../../base/collections/steps.ts';
+import { mapStepwise, type Steps } from '../../base/collections/steps.ts';
 import { CLUSTER_ENDPOINTS, NODE_ENDPOINTS } from '../endpoints.ts';
 import type { Operation, Operations } from '../operations/operation.ts';
 import { type Json, SchemaNames } from './schema-names.ts';
@@ -32,14 +32,11 @@ const DESCRIPTIONS: Readonly<Record<number, string>> = {
 };
 
 /**
+ * Builds the document of the whole API.
+ *
  * @param version the version of ippool
  * @param root the path at which the client reaches the service
  */
-export function openApiDocument(version: string, root = '/'): object {
-  return finish(describeApi(version, root));
-}
-
-/** Like {@link openApiDocument}, in interruptible steps. */
 export function describeApi(version: string, root: string): Steps<object> {
   return describeOperations(OPERATIONS, new SchemaNames(), version, root);
 }

@@ -93,7 +93,7 @@ const ProblemDetailsList = Type.Array(
     {
       kind: Type.String({
         maxLength: 64,
-        description: `one of ${Object.keys(PROBLEM_KINDS).join(', ')}; later releases may add kinds`,
+        description: `one of ${PROBLEM_KINDS.join(', ')}; later releases may add kinds`,
       }),
       vm_id: Type.Optional(MissingVm.properties.vm_id),
       hostname: Type.Optional(Type.String({ maxLength: 255, description: "the VM's host name" })),

@@ -3,7 +3,7 @@ import { type Address, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, enclosingNetwork, formatCidr, parseCidr } from '../../base/net/cidr.ts';
 import { parseMac } from '../../base/net/mac.ts';
 import { parseRange, type Range, RANGE_RULE } from '../../base/net/range.ts';
-import { invalid } from '../../base/errors.ts';
+import { invalid, PoolError } from '../../base/errors.ts';
 import { identifierFault } from './identifier-fault.ts';
 import { VM_ID_RULE, VmId } from '../schema.ts';
 import { checker } from './validate.ts';
@@ -13,6 +13,11 @@ import { checker } from './validate.ts';
 const checkVmId = checker(VmId);
 
 export { invalid };
+
+/** Creates the error for a field that a request lacks. */
+export function missing(field: string, remedy: string): PoolError {
+  return new PoolError('invalid_request', `${field} is missing: ${remedy}`, { field });
+}
 
 /** @throws PoolError `invalid_request` that suggests the enclosing network when host bits are set */
 export function cidrField(field: string, text: string): Cidr {

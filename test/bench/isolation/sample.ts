@@ -1,4 +1,5 @@
-import { openApiDocument } from '../../../src/api/openapi/openapi.ts';
+import { describeApi } from '../../../src/api/openapi/openapi.ts';
+import { finish } from '../../../src/base/collections/steps.ts';
 import type { Door } from '../connection.ts';
 import type { SiteServer } from './site.ts';
 
@@ -60,7 +61,7 @@ export interface NamedSample {
  * deletions last, so that each finds the whole site.
  */
 export function requestsOf(samples: Samples): NamedSample[] {
-  const { paths } = openApiDocument('') as { paths: Record<string, object> };
+  const { paths } = finish(describeApi('', '/')) as { paths: Record<string, object> };
   const operations = ['get', 'post', 'put', 'patch', 'delete'].flatMap((method) =>
     Object.entries(paths).flatMap(([path, item]) => (method in item ? `${method.toUpperCase()} ${path}` : [])),
   );

@@ -4,7 +4,7 @@ import type { VmHostReport } from '../../../core/allocations/allocation-request.
 import type { RequestedAllocation } from '../../../core/allocations/allocations.ts';
 import type { ImportedAllocation } from '../../../features/ipam/transfer/imports.ts';
 import { changeMetadata, type MetadataChange } from '../../../features/ipam/networks/networks.ts';
-import { macField, timeField } from '../../../api/validation/fields.ts';
+import { macField, missing, timeField } from '../../../api/validation/fields.ts';
 import { BULK_LIMIT } from '../../../api/values/limits.ts';
 import type { AllocationRow } from '../../../api/schemas/imports.ts';
 import { wholeSeconds } from '../../../base/duration.ts';
@@ -33,9 +33,7 @@ function networksOf({ network_id, network, cidr, networks }: AllocationRequest):
   if (networks) return networks;
   const [first] = named;
   if (first) return [first];
-  throw new PoolError('invalid_request', 'network is missing: specify the id, name, or CIDR of a network', {
-    field: 'network',
-  });
+  throw missing('network', 'specify the id, name, or CIDR of a network');
 }
 
 /**
@@ -114,9 +112,7 @@ export function importRowOf(item: AllocationRow): ImportedAllocation {
   // `network_id` has the lowest precedence, because that ID belongs to the installation that the row was exported from.
   const network = (item.network ?? item.cidr) || item.network_id || undefined;
   if (network === undefined && !item.ip && !item.ip_address) {
-    throw new PoolError('invalid_request', 'ip is missing: specify an address, or a network to allocate from', {
-      field: 'ip',
-    });
+    throw missing('ip', 'specify an address, or a network to allocate from');
   }
   const row = { ...requestOf(item, '', blockOf(item), ownerOf(item, undefined, 0)), network };
   if (!item.primary) return row;

@@ -1,7 +1,6 @@
 import type { ObservationRequest, Resource as ResourceBody } from '../../../api/schemas/discovery.ts';
-import { addressField, cidrField, invalid, macField } from '../../../api/validation/fields.ts';
+import { addressField, cidrField, invalid, macField, missing } from '../../../api/validation/fields.ts';
 import { mapStepwise, type Steps } from '../../../base/collections/steps.ts';
-import { PoolError } from '../../../base/errors.ts';
 import { formatAddress } from '../../../base/net/address.ts';
 import { formatCidr } from '../../../base/net/cidr.ts';
 import type { PushedListing, Resource, ResourceKind } from '../../../features/clouds/service/discovery/discovery.ts';
@@ -57,11 +56,8 @@ function isNew(known: Set<string>, key: string): boolean {
 function checkMembers(path: string, resource: ResourceBody): void {
   const { kind, cidrs } = resource;
   const [required, optional] = MEMBERS[kind];
-  const missing = required.find((name) => resource[name] === undefined);
-  if (missing) {
-    const field = `${path}.${missing}`;
-    throw new PoolError('invalid_request', `${field} is missing: it is required for the kind ${kind}`, { field });
-  }
+  const absent = required.find((name) => resource[name] === undefined);
+  if (absent) throw missing(`${path}.${absent}`, `it is required for the kind ${kind}`);
   const isKnown = (name: Member) => OF_ALL.includes(name) || required.includes(name) || optional.includes(name);
   const stray = (Object.keys(resource) as Member[]).find((name) => !isKnown(name));
   if (stray) throw invalid(`${path}.${stray}`, `it does not apply to the kind ${kind}; omit it`);

@@ -1,6 +1,5 @@
-import { invalid, rangeField, timeField } from '../../../api/validation/fields.ts';
+import { invalid, missing, rangeField, timeField } from '../../../api/validation/fields.ts';
 import type { ReservationRequest } from '../../../api/schemas/reservations.ts';
-import { PoolError } from '../../../base/errors.ts';
 import { RANGE_RULE } from '../../../base/net/range.ts';
 import { isFromSetup } from '../../../core/pool/reservation/reservation-kind.ts';
 import type { NewReservation } from '../../../core/allocations/reservations.ts';
@@ -31,8 +30,4 @@ export function reservationRequestOf(body: ReservationRequest): NewReservation {
     expires_at: expires_at === undefined || expires_at === null ? undefined : timeField('expires_at', expires_at),
     ttl: seconds,
   };
-}
-
-function missing(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is missing: ${rule}`, { field });
 }

@@ -3,7 +3,7 @@ import type { Handlers } from '../endpoints.ts';
 import type { AuditEntry } from '../../../api/schemas/history.ts';
 import { formatAddress, parseAddress } from '../../../base/net/address.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { missing } from '../../../api/validation/fields.ts';
 import { invalidAddressError } from '../../../core/allocations/allocations.ts';
 import { isMove, type Recorded, resourceOf, type HistoryService } from '../../../features/ipam/history/history.ts';
 import { auditText } from '../../../api/wording/audit-text.ts';
@@ -53,9 +53,7 @@ export function historyHandlers({ history }: Services, callerIds: CallerIds): Ha
 
     'GET /api/v1/history': async (ctx, { query: { ip, vm_id: vmId, limit, ...filter } }) => {
       if ((ip === undefined) === (vmId === undefined)) {
-        throw new PoolError('invalid_request', 'ip is missing: set either ?ip=, optionally with &at=, or ?vm_id=', {
-          field: 'ip',
-        });
+        throw missing('ip', 'set either ?ip=, optionally with &at=, or ?vm_id=');
       }
       const tenures = history.tenures(scopeOf(ctx), {
         ip: ip === undefined ? undefined : canonicalAddress(ip),

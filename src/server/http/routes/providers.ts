@@ -1,4 +1,4 @@
-import { invalid } from '../../../api/validation/fields.ts';
+import { invalid, missing } from '../../../api/validation/fields.ts';
 import type { PROVIDER_OPERATIONS } from '../../../api/operations/providers.ts';
 import type { ProviderRequest } from '../../../api/schemas/providers.ts';
 import {
@@ -14,7 +14,6 @@ import {
 } from '../../../features/clouds/service/discovery/providers.ts';
 import { DEFAULT_GRACE_SECONDS } from '../../../api/values/limits.ts';
 import { changeEntries } from '../../../base/collections/list-change.ts';
-import { PoolError } from '../../../base/errors.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -130,10 +129,6 @@ function reclaimOf({ reclaim }: ProviderRequest, kept: ProviderSpec | undefined)
   const { hosts, grace_seconds = DEFAULT_GRACE_SECONDS } = { ...kept?.reclaim, ...reclaim };
   if (!hosts) throw missing('reclaim.hosts', 'name the hosts whose deleted VMs lose their addresses');
   return { hosts, grace_seconds };
-}
-
-function missing(field: string, remedy: string): PoolError {
-  return new PoolError('invalid_request', `${field} is missing: ${remedy}`, { field });
 }
 
 /** Encodes a position as UTF-8, because a cursor holds bytes, while a resource ID may contain any character. */

@@ -1,5 +1,6 @@
 import { MAX_CELLS } from '../../../api/schemas/map.ts';
 import type { SEARCH_OPERATIONS } from '../../../api/operations/search.ts';
+import { missing } from '../../../api/validation/fields.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -46,9 +47,7 @@ export function searchHandlers({
   return {
     'GET /api/v1/search': async (ctx, { query: { q, devices, limit = DEFAULT_LIMIT } }) => {
       if (q === undefined) {
-        throw new PoolError('invalid_request', 'q is missing: say what to search for, such as ?q=web-1', {
-          field: 'q',
-        });
+        throw missing('q', 'say what to search for, such as ?q=web-1');
       }
       const { blocks, allocations, hasMore } = await search.search(scopeOf(ctx), q, limit);
       const found = devices ? await addressList.findDevices(scopeOf(ctx), q, limit + 1) : undefined;
