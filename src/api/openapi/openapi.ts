@@ -109,9 +109,11 @@ function describe(
       headers: { ...(hasETag && ETAG), ...(hasNote && NOTE) },
     });
   }
+
   // Only the probes and the OpenAPI documents declare no errors, and they need no token.
   const refusals = errors.length > 0 ? [401, 403] : [];
   for (const status of [...refusals, ...errors, 405, 500]) responses[status] = response(status, ErrorBody);
+
   return {
     operationId: `${method}${path.replaceAll(/\W+(\w?)/g, (_, letter: string) => letter.toUpperCase())}`,
     summary,

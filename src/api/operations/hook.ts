@@ -21,7 +21,7 @@ const WITH_FILES = {
   bodyLimit: BULK_BODY_LIMIT,
 } as const;
 
-/** The requests of config/vm-hook.sh. They are private to that script, but hosts keep old copies, so later servers must answer them. */
+/** The requests of config/vm-hook.sh and config/vm-run.sh. They are private to those scripts, but hosts keep old copies, so later servers must answer them. */
 export const HOOK_OPERATIONS = {
   '/api/v1/hook/start': {
     post: {

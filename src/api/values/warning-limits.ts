@@ -4,7 +4,7 @@ export const WARNING_LIMITS = {
   strangers: 10,
   /** Networks that overlap a special-use range. */
   specialUse: 10,
-  /** What a request takes away unasked. */
+  /** Addresses and access that are lost when an import replaces a network. */
   losses: 5,
   /** Settings that do not reach a guest. */
   guestSettings: 5,

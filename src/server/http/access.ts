@@ -14,7 +14,7 @@ import { secretDigestOf } from '../../base/process/secret.ts';
 import { sessionOf } from './session.ts';
 
 /**
- * Identifies the caller of a request, and refuses an operation that the caller may not use. Only short bodies are read before this check.
+ * Identifies the caller of a request, and refuses an operation that the caller may not use.
  *
  * @throws PoolError `unauthorized`, `forbidden`, `invalid_request`
  */

@@ -6,7 +6,7 @@ import type { Middleware } from 'koa';
  * case-sensitive, because `Stats` is a valid ID of a VM.
  */
 export class RouteGroups {
-  /** By {@link groupOf}, and also by each declared path, so that a request without parameters needs no key. */
+  /** The routers by {@link groupOf}. Each declared path is a key too, which spares most requests the work of finding their group. */
   readonly #routers = new Map<string, Router>();
 
   /** @param path such as `/api/v1/vms/{vm_id}` */

@@ -50,6 +50,7 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
       values.length === 0 ? MISSING : `contains no value that maps to a role: ${values.join(', ').slice(0, 200)}`;
     throw new PoolError('forbidden', `${actor} has no role: the claim ${names.role} ${found}`, { actor });
   }
+
   const person = identityOf(claims, names, actor);
   const behind = person === undefined ? [] : formerIdentitiesOf(claims, person);
   const isApprover = role !== 'approver' && roles.includes('approver');
@@ -61,6 +62,7 @@ export function principalOf(claims: Claims, names: ClaimNames): Principal {
     ...(isApprover && { isApprover }),
   };
   if (names.tenant === undefined || role === 'admin') return caller;
+
   const [tenant, another] = textsOf(claimAt(claims, names.tenant));
   if (tenant !== undefined && another === undefined) return { ...caller, tenant };
   const found = another === undefined ? MISSING : 'contains more than one value';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 const FIRST_JOURNAL = 'journal-0.jsonl';
 
 /**
- * Whether a server would create a new pool in a data folder. A journal with only its header counts as unused, because a start that failed
- * for lack of a token leaves one behind. A folder that cannot be read does not, because opening the journal reports that error.
+ * Whether a server would create a new pool in a data folder. A journal with only its header counts as unused, because a failed start may
+ * leave one behind. A folder that cannot be read does not, because opening the journal reports that error.
  */
 export function isUnusedFolder(dir: string): boolean {
   try {

@@ -160,7 +160,7 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   if (path.endsWith('/release')) return RELEASE;
   // After a loss, allocations wait for the offers.
   if (path.startsWith('/api/v1/hook/') || path === '/api/v1/reconcile/offer') return ALLOCATE;
-  // Hooks allocate in bulk if a VM has several addresses.
+  // The hook of 1.2.0 allocates in bulk.
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }
 

@@ -18,7 +18,6 @@ import { cooldownOf } from '../../../core/engine/commit/dry-run.ts';
 import { withIndex } from '../../../core/allocations/request-parts.ts';
 import { formatListPosition, parseListPosition } from '../../../core/allocations/list-position.ts';
 import type { AllocationListing, ListFilter } from '../../../core/allocations/listing.ts';
-import type { SightingUseCases } from '../../../features/hypervisors/sightings/use-cases.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { SiblingRows } from '../../../core/engine/scope/vm-siblings.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
@@ -36,6 +35,7 @@ import {
   withItemChanges,
 } from '../requests/allocation-body.ts';
 import { BulkBody } from '../views/bulk-response.ts';
+import type { UseCases } from '../../use-cases.ts';
 import type { CallerIds } from '../caller-ids.ts';
 import type { Handlers } from '../endpoints.ts';
 import type { HttpLog } from '../error-handler.ts';
@@ -54,12 +54,8 @@ import { withRecoveryNote } from '../views/recovery-note.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
-interface Services extends Pick<SightingUseCases, 'sightings' | 'strangers'> {
+interface Services extends Pick<UseCases, 'dryAllocations' | 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
-  readonly dryAllocations: Pick<
-    Allocations,
-    'adopt' | 'update' | 'updateNic' | 'updateSelected' | 'renew' | 'releaseSelected'
-  >;
   readonly bulk: Bulk;
   readonly listing: AllocationListing;
   readonly history: HistoryService;

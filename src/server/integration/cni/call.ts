@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { invalid, isVmId, vmIdField } from '../../../api/validation/fields.ts';
 import { parseMac } from '../../../base/net/mac.ts';
-import { type Attachment, type AttachmentReference } from '../../../core/pool/allocation/attachment.ts';
+import type { Attachment, AttachmentReference } from '../../../core/pool/allocation/attachment.ts';
 import { describeAttachment } from '../../../core/pool/allocation/attachment-hosts.ts';
 import type { DeclaredNic } from '../../../features/hypervisors/vms/declaration.ts';
 import { attachedNetworksOf, type CniConfig } from './config.ts';

@@ -6,7 +6,8 @@
  *     set NAME='VALUE', say TEXT                   go to the standard output
  *     warn TEXT, fail TEXT                         go to the standard error
  *
- * To a marker, `more` means that it must stay. The hook ignores an order that it does not know.
+ * `more` asks for the contents of the files. In the answer to a pending release, it means that the marker must stay.
+ * The hook ignores an order that it does not know.
  */
 import type { Context, Middleware, Next } from 'koa';
 import type { ErrorBody } from '../../../../api/schema.ts';
