@@ -46,19 +46,21 @@ export function bodyReader(limit = BODY_LIMIT): BodyReader {
 }
 
 /**
- * Creates a reader for the body of a request whose operation expects none. The reader refuses nothing, because clients send all kinds of
- * bodies there. It disregards the Content-Type, because `curl -d` declares a form even for JSON.
+ * Creates a reader for the body of a request whose operation expects none. It disregards the Content-Type, because `curl -d` declares a form
+ * even for JSON. A change is refused if its body may have fields but cannot be read, because they may be the conditions of a release.
  */
 export function strayReader(): (ctx: Context) => Promise<object> {
-  const readBytes = bytesReader(BODY_LIMIT);
+  const readText = textReader();
   return async (ctx) => {
-    const isSmall = Number(ctx.req.headers['content-length'] ?? 0) <= BODY_LIMIT;
-    const text = isSmall ? await readBytes(ctx).then(String, () => '') : '';
-    if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
     try {
-      return await parsedBody(Buffer.from(text));
-    } catch {
-      return {};
+      const text = await readText(ctx);
+      if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
+      // Some clients send a placeholder, such as `null`.
+      return /[[{:=]/.test(text) ? await parsedBody(Buffer.from(text)) : {};
+    } catch (cause) {
+      if (ctx.method === 'GET' || ctx.method === 'HEAD') return {};
+      const text = 'The body cannot be read, and this call takes none: remove it, and write any parameters in the URL';
+      throw new PoolError('invalid_request', text, { field: 'body' }, cause);
     }
   };
 }

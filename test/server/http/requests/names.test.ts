@@ -112,6 +112,20 @@ describe('an unknown name', () => {
     assert.equal(pool.network('default').count, 1);
   });
 
+  it('a release refuses a body that may have conditions but cannot be read, and releases nothing', async () => {
+    const { api, pool } = await start();
+    await api.post(ALLOCATE).send({ vm_id: 'a', host: 'hv1' }).expect(201);
+    const release = (body: string) => api.delete('/api/v1/ip/release/a').type('json').send(body);
+    for (const body of ['{"host":"hv2",}', '{host:hv2}', ' host=hv2', `{"host":"hv2"}${' '.repeat(65_536)}`]) {
+      assertError(await release(body), 400, 'invalid_request', 'body');
+    }
+    assertError(await api.delete('/api/v1/ip/release/a').field('host', 'hv2'), 400, 'invalid_request', 'body');
+    assert.equal(pool.network('default').count, 1);
+
+    await api.get(ALLOCATIONS).type('json').send('{').expect(200);
+    await release('null').expect(200);
+  });
+
   it(`POST ${ALLOCATE} refuses a field of the long call, such as nic, and names that call`, async () => {
     const { api, pool } = await start();
     for (const [name, value] of Object.entries({ nic: 'eth1', ttl: 60, tags: ['a'] })) {
