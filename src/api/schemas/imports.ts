@@ -81,7 +81,10 @@ export const ImportBody = Type.Object(
 export type ImportBody = Static<typeof ImportBody>;
 
 export const NetworkRow = PlainNetworkRequest;
-export const AllocationRow = Type.Object({ ...BulkItem.properties, primary: ALLOCATION_METADATA.primary });
+export const AllocationRow = Type.Object(
+  { ...BulkItem.properties, primary: ALLOCATION_METADATA.primary },
+  { description: 'a JSON object such as {"ip":"10.1.0.9","vm_id":"vm-9"}' },
+);
 export type AllocationRow = Static<typeof AllocationRow>;
 
 const List = Type.Union([

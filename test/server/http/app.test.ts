@@ -134,6 +134,14 @@ describe('a body', () => {
     }
   });
 
+  it('the error says what is expected for a missing list of NICs, and for a row of an import that is not an object', async () => {
+    const { api } = await start();
+    assert.match((await api.put('/api/v1/vms/a').send({})).body.error, /^nics is missing: list all NICs/);
+
+    const { body } = await api.post('/api/v1/import').send({ allocations: ['172.16.0.9'] });
+    assert.match(body.details.refused[0].error, /must be a JSON object such as/);
+  });
+
   it('a body may have 1,000 levels of nesting, but not 1,001', async () => {
     const { api } = await start();
     const send = (levels: number) =>

@@ -1,4 +1,4 @@
-import { invalid, macField } from '../../../api/validation/fields.ts';
+import { invalid, macField, missing } from '../../../api/validation/fields.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Precondition } from '../../../core/engine/commit/precondition.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
@@ -88,7 +88,7 @@ function nicsOf({ nics, nic_changes }: VmRequestBody) {
     const declared = nics.map((nic, index) => ({ ...detailsOf(nic, `nics[${index}]`), name: nic.name }));
     return { nics: withoutRivals(declared, 'nics') };
   }
-  if (!nic_changes) throw invalid('nics', 'it is missing: list all NICs of the VM, or change some with nic_changes');
+  if (!nic_changes) throw missing('nics', 'list all NICs of the VM, or change some with nic_changes');
 
   const changed = (nic_changes.set ?? []).map(({ name, networks = [], remove_networks = [], ...rest }, index) => ({
     ...detailsOf({ ...rest, networks }, `nic_changes.set[${index}]`),
