@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { cached } from './cache.ts';
@@ -28,16 +27,15 @@ function installedPostgres(): string | undefined {
     .find((bin) => ['initdb', 'postgres', 'psql', 'pgbench'].every((name) => existsSync(join(bin, name))));
 }
 
-/** The requested version, the newest installed one, or that of Debian. Cached programs are copied to a folder that its user can read. */
+/** The requested version, the newest installed one, or that of Debian, which is copied to a folder that its user can read. */
 export function postgresPrograms(folder: string): { readonly bin: string; readonly env: NodeJS.ProcessEnv } {
-  const root = join(folder, 'postgres-programs');
   const requested = requestedPostgres();
-  if (requested !== undefined) {
-    execFileSync('cp', ['--archive', requested, root]);
-    return { bin: join(root, 'bin'), env: {} };
-  }
+  if (requested !== undefined) return { bin: join(requested, 'bin'), env: {} };
+
   const bin = installedPostgres();
   if (bin !== undefined) return { bin, env: {} };
+
+  const root = join(folder, 'postgres-programs');
   cpSync(join(cached('postgresql'), 'usr'), join(root, 'usr'), { recursive: true, verbatimSymlinks: true });
   return { bin: join(root, 'usr/lib/postgresql/15/bin'), env: libraries(root) };
 }

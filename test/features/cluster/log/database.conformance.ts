@@ -18,8 +18,16 @@ export interface Database {
   stop(): Promise<void>;
 }
 
-/** The suites of all ports that a log in a database implements. About 5 s. */
-export function databaseConformance(name: string, start: () => Promise<Database>): void {
+/**
+ * The suites of all ports that a log in a database implements.
+ *
+ * @param ports `engine` leaves out the store and its history, which reach the database only through the engine
+ */
+export function databaseConformance(
+  name: string,
+  start: () => Promise<Database>,
+  ports: 'all' | 'engine' = 'all',
+): void {
   let database: Database;
   before(async () => {
     database = await start();
@@ -42,6 +50,7 @@ export function databaseConformance(name: string, start: () => Promise<Database>
       };
     },
   });
+  if (ports === 'engine') return;
 
   conformance({
     name,
