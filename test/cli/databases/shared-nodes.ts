@@ -7,6 +7,7 @@ import { Client } from '../../../src/client/client.ts';
 import { ApiError } from '../../../src/client/errors.ts';
 import { runCli } from '../../support/cli.ts';
 import { type Server, startServer } from '../../support/server.ts';
+import { sized } from '../../support/size.ts';
 
 /** A database that nodes share. */
 export interface SharedDatabase {
@@ -19,7 +20,14 @@ export interface SharedDatabase {
 /** Gives each request a new connection, because a busy node may close an idle one just when a request reuses it. */
 export const fetchOnce = (url, init) => fetch(url, { ...init, headers: { ...init.headers, Connection: 'close' } });
 
-/** What nodes do together that share a database, as real processes. About 5 s. */
+/** The number of requests that three nodes get at once. */
+const RACERS = sized(60, 200);
+
+async function killAll(starts: readonly Promise<Server>[]): Promise<void> {
+  for (const start of await Promise.allSettled(starts)) if ('value' in start) await start.value.kill('SIGKILL');
+}
+
+/** What nodes do together that share a database, as real processes. */
 export function sharedNodes({ name, skip, start }: SharedDatabase): void {
   describe(`ippool serve --${name}`, { skip }, () => {
     let database: Awaited<ReturnType<SharedDatabase['start']>>;
@@ -36,12 +44,13 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       ...more,
     ];
 
-    async function nodes(t: TestContext, more: readonly string[] = ['--network', '10.1.0.0/16']) {
+    const startPair = (place: number, more: readonly string[] = ['--network', '10.1.0.0/16']) =>
+      ['a', 'b'].map((node) => startServer({ args: args(place, node, more) }));
+
+    async function nodes(t: TestContext, more?: readonly string[]) {
       const place = ++places;
-      const starts = ['a', 'b'].map((node) => startServer({ args: args(place, node, more) }));
-      t.after(async () => {
-        for (const start of await Promise.allSettled(starts)) if ('value' in start) await start.value.kill('SIGKILL');
-      });
+      const starts = startPair(place, more);
+      t.after(() => killAll(starts));
       return { place, servers: (await Promise.all(starts)) as [Server, Server] };
     }
 
@@ -59,25 +68,71 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       });
     const body = async (answer: Response) => (await answer.json()) as Record<string, unknown>;
 
-    it('nodes that start together on one database report one cluster, and return the same allocation for the same VM', async (t) => {
-      const { servers } = await nodes(t);
-      const [a, b] = servers;
-      assert.equal((await body(await ask(a, '/api/v1/health'))).cluster_mode, true);
-      const { stdout } = await runCli(['status', '--server', a.url]);
-      assert.match(stdout, /Store: +cluster \(node a of \d\), 1 of 1 database member healthy\n/);
-      const first = await allocate(a, 'vm1');
-      assert.equal(first.status, 201);
-      const again = await allocate(b, 'vm1');
-      assert.equal(again.status, 200);
-      assert.deepEqual(await body(again), await body(first));
-      const taken = await allocate(b, 'vm2', { ip: (await body(await ask(b, '/api/v1/ip/vm1'))).ip });
-      assert.equal(taken.status, 409);
-      const metrics = await (await ask(a, '/metrics')).text();
-      const valueOf = (metric: string) =>
-        Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
-      assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
-      assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
-      assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
+    describe('on two nodes that stay up', () => {
+      const place = ++places;
+      let starts: Promise<Server>[] = [];
+      let servers: [Server, Server];
+      before(async () => {
+        starts = startPair(place);
+        servers = (await Promise.all(starts)) as [Server, Server];
+      });
+      after(() => killAll(starts));
+
+      async function addNetwork(cidr: string, name: string): Promise<string> {
+        const [a, b] = servers.map(({ url }) => new Client({ server: url, fetch: fetchOnce }));
+        await a!.networks.add({ cidr, name });
+        await b!.networks.get(name);
+        return name;
+      }
+
+      it('nodes that start together on one database report one cluster, and return the same allocation for the same VM', async () => {
+        const [a, b] = servers;
+        assert.equal((await body(await ask(a, '/api/v1/health'))).cluster_mode, true);
+        const { stdout } = await runCli(['status', '--server', a.url]);
+        assert.match(stdout, /Store: +cluster \(node a of \d\), 1 of 1 database member healthy\n/);
+        const first = await allocate(a, 'vm1');
+        assert.equal(first.status, 201);
+        const again = await allocate(b, 'vm1');
+        assert.equal(again.status, 200);
+        assert.deepEqual(await body(again), await body(first));
+        const taken = await allocate(b, 'vm2', { ip: (await body(await ask(b, '/api/v1/ip/vm1'))).ip });
+        assert.equal(taken.status, 409);
+        const metrics = await (await ask(a, '/metrics')).text();
+        const valueOf = (metric: string) =>
+          Number(new RegExp(`^ippool_${metric}(?:{.*})? (\\S+)$`, 'm').exec(metrics)?.[1] ?? Number.NaN);
+        assert.deepEqual(['store_writable', 'cluster_nodes', 'cluster_member_up'].map(valueOf), [1, 2, 1], metrics);
+        assert.ok(valueOf('cluster_revision') > 0 && valueOf('cluster_database_bytes') > 10_000, metrics);
+        assert.ok(valueOf('cluster_lag_seconds') >= 0 && valueOf('cluster_conflicts_total') >= 0, metrics);
+      });
+
+      it('a node immediately lists an allocation that another node has acknowledged', async () => {
+        const network = await addNetwork('10.3.0.0/16', 'listed');
+        for (let n = 1; n <= 40; n++) {
+          await allocate(servers[n % 2]!, `listed${n}`, { network });
+          const list = await ask(servers[(n + 1) % 2]!, `/api/v1/allocations?network=${network}&limit=100`);
+          assert.deepEqual([((await list.json()) as unknown[]).length, list.headers.get('Warning')], [n, null]);
+        }
+      });
+
+      it('a node never responds with older state than the client has already seen', async () => {
+        const [a, b] = servers;
+        const network = await addNetwork('10.4.0.0/16', 'seen');
+        for (let n = 1; n <= 20; n++) {
+          const revision = (await allocate(a, `seen${n}`, { network })).headers.get('X-Ippool-Revision');
+          assert.ok(Number(revision) > 0);
+          const list = await ask(b, `/api/v1/allocations?network=${network}&limit=100`, {
+            headers: { 'X-Ippool-Revision': revision! },
+          });
+          assert.ok(Number(list.headers.get('X-Ippool-Revision')) >= Number(revision));
+          assert.equal(((await list.json()) as unknown[]).length, n);
+        }
+        const bad = await ask(a, '/api/v1/allocations', { headers: { 'X-Ippool-Revision': 'new' } });
+        assert.equal(bad.status, 400);
+      });
+
+      it('a node refuses to start if its --network differs from the network that the cluster already has', async () => {
+        await assert.rejects(startServer({ args: args(place, 'c', ['--network', '10.2.0.0/16']) }), /78/);
+      });
     });
 
     it('no node allocates an address twice, and all allocations survive kill -9', async (t) => {
@@ -95,34 +150,6 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       t.after(() => again.kill('SIGKILL'));
       const list = (await (await ask(again, '/api/v1/allocations?limit=1000')).json()) as Record<string, unknown>[];
       assert.deepEqual(new Map(list.map(({ ip, vm_id }) => [ip, vm_id])), given);
-    });
-
-    it('a node immediately lists an allocation that another node has acknowledged', async (t) => {
-      const { servers } = await nodes(t);
-      for (let n = 1; n <= 40; n++) {
-        await allocate(servers[n % 2]!, `vm${n}`);
-        const list = await ask(servers[(n + 1) % 2]!, '/api/v1/allocations?limit=100');
-        assert.deepEqual([((await list.json()) as unknown[]).length, list.headers.get('Warning')], [n, null]);
-      }
-    });
-
-    it('a node never responds with older state than the client has already seen', async (t) => {
-      const { servers } = await nodes(t);
-      const [a, b] = servers;
-      for (let n = 1; n <= 20; n++) {
-        const revision = (await allocate(a, `vm${n}`)).headers.get('X-Ippool-Revision');
-        assert.ok(Number(revision) > 0);
-        const list = await ask(b, '/api/v1/allocations?limit=100', { headers: { 'X-Ippool-Revision': revision! } });
-        assert.ok(Number(list.headers.get('X-Ippool-Revision')) >= Number(revision));
-        assert.equal(((await list.json()) as unknown[]).length, n);
-      }
-      const bad = await ask(a, '/api/v1/allocations', { headers: { 'X-Ippool-Revision': 'new' } });
-      assert.equal(bad.status, 400);
-    });
-
-    it('a node refuses to start if its --network differs from the network that the cluster already has', async (t) => {
-      const { place } = await nodes(t);
-      await assert.rejects(startServer({ args: args(place, 'c', ['--network', '10.2.0.0/16']) }), /78/);
     });
 
     it('each expired allocation is released exactly once across all nodes', async (t) => {
@@ -199,11 +226,11 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
           headers: { 'Content-Type': 'application/json', ...(secret && { Authorization: `Bearer ${secret}` }) },
           ...(sent && { body: JSON.stringify(sent) }),
         });
-      /** Of 200 requests, exactly 20 succeed. */
+      /** Exactly 20 of the requests succeed. */
       const race = async (secret: string, vm: string, more: object = {}) => {
         for (const server of all) assert.equal((await send(server, 'tenants', root)).status, 200); // each knows the quota now
         const codes = await Promise.all(
-          Array.from({ length: 200 }, (_, n) =>
+          Array.from({ length: RACERS }, (_, n) =>
             until('the request has no conflict', async () => {
               const request = { network: 'default', vm_id: `${vm}${n}`, ...more };
               const response = await send(all[n % 3]!, 'allocations', secret, request);
@@ -231,8 +258,7 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
       assert.equal((await body(await send(third, 'networks/default/stats', root))).allocated_ips, 60);
     });
 
-    // 5 to 6 s on a quiet machine, 22 s on a busy one: 2,000 networks, for which three processes compete.
-    it('three nodes concurrently allocate 1,000 networks of each IP family from a container without overlap', async (t) => {
+    it('three nodes concurrently allocate hundreds of networks of each IP family from a container without overlap', async (t) => {
       const { place, servers } = await nodes(t);
       const third = await startServer({ args: args(place, 'c') });
       t.after(() => third.kill('SIGKILL'));
@@ -252,10 +278,10 @@ export function sharedNodes({ name, skip, start }: SharedDatabase): void {
           return carve(n, node + 1);
         }
       };
-      const carved = await Promise.all(Array.from({ length: 200 }, (_, n) => carve(n)));
+      const carved = await Promise.all(Array.from({ length: RACERS }, (_, n) => carve(n)));
       const cidrs = carved.flat();
-      assert.equal(new Set(cidrs).size, 2000);
-      assert.equal(cidrs.filter((cidr) => cidr.endsWith('/30')).length, 1000);
+      assert.equal(new Set(cidrs).size, 10 * RACERS);
+      assert.equal(cidrs.filter((cidr) => cidr.endsWith('/30')).length, 5 * RACERS);
       for (const client of clients) {
         const [four, six] = await Promise.all(['four', 'six'].map((container) => client.networks.children(container)));
         const all = [...(four ?? []), ...(six ?? [])].map(({ cidr }) => cidr);
