@@ -17,9 +17,10 @@ const STEP_MS = 60_000;
  * It uses the prefixes of the site from the 151st.
  *
  * @param firstHost the last number of the lowest address that the site leaves to VMs
+ * @param stride the distance between two numbers of commits after which a process dies
  * @returns the CIDRs of the networks, for a comparison with the site's own log
  */
-export async function runRealizations(site: WritableSite, firstHost: number): Promise<string[]> {
+export async function runRealizations(site: WritableSite, firstHost: number, stride = 1): Promise<string[]> {
   const type: ProviderType = { ...site.type, create: (settings) => site.type.create(settings, testContext(site)) };
   const providerAccess = { types: { [type.name]: () => Promise.resolve(type) } };
   const start = () => startSite({ store, providerAccess, random: Math.random });
@@ -83,7 +84,7 @@ export async function runRealizations(site: WritableSite, firstHost: number): Pr
   const cidrs: string[] = [];
   for (let before = -1; deaths > before;) {
     before = deaths;
-    const commits = cidrs.length;
+    const commits = cidrs.length * stride;
     const cidr = site.cidr(151 + commits);
     const name = `r${commits}`;
     cidrs.push(cidr);
@@ -107,6 +108,6 @@ export async function runRealizations(site: WritableSite, firstHost: number): Pr
     assert.equal(gone.status, 404, gone.text);
     assert.deepEqual([await subnetsWith(cidr), await driftOf(cidr)], [[], []]);
   }
-  assert.ok(cidrs.length > 4, 'no process has died');
+  assert.ok((cidrs.length - 1) * stride >= 4, 'no process has died');
   return cidrs;
 }

@@ -3,6 +3,7 @@ import { readdirSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { CreateSubnet, ProviderAction } from '../../../../../src/features/clouds/drift/action.ts';
 import { missingChroot } from '../../../../support/programs/chroot.ts';
+import { sized } from '../../../../support/size.ts';
 import { never } from '../reading.ts';
 import { runRealizations } from '../realization-run.ts';
 import { describeWriter } from '../writer.conformance.ts';
@@ -26,6 +27,12 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     const { subnet = assert.fail('it is not read back') } = await complete(action);
     return { subnet, target: targetOf(action, subnet) };
   }
+
+  // It comes first, because each of its steps reads all networks, and the other tests leave theirs behind. At quick size, only the
+  // cheaper providers are killed at every write.
+  it('ippool finishes creating libvirt networks even if the service is killed at any write to its store', async () => {
+    await runRealizations(site, 2, sized(3, 1));
+  });
 
   describeWriter('libvirt', () => site, {
     throttled: 'libvirt never throttles',
@@ -115,10 +122,6 @@ describe('the writer of libvirt, with a real libvirtd', { skip: missingChroot('l
     );
     const target = targetOf(creationIn(site, 107), { id: `${uuidOf(207)}/ipv4-1` });
     assert.equal((await read({ kind: 'delete_subnet', ...target })).usedBy, 'other prefixes of its network');
-  });
-
-  it('ippool finishes creating libvirt networks even if the service is killed at any write to its store', async () => {
-    await runRealizations(site, 2);
   });
 
   it('ippool refuses a change to a libvirt network if a field could inject a virsh option, a command, a path, or a forged tag', async () => {
