@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { Session } from 'node:inspector/promises';
 import { after, describe, it } from 'node:test';
+import { sized } from '../../support/size.ts';
 import { SCOPED_REQUESTS, type ScopedRequest, type Targets } from './access/scope-requests.ts';
 
 // V8 counts the blocks only of code that is compiled after this, so the runner gives this file a process of its own.
@@ -33,6 +34,8 @@ async function assertFewSteps(work: () => Promise<void>): Promise<void> {
   assert.ok(most.steps > 0 && most.steps <= MAX_STEPS, `${most.steps} steps of ${most.where}`);
 }
 
+/** Most tests need a new site, and the bitset of a /8 takes half the time of building one. A /12 still has a million addresses. */
+const IPV4 = sized('10.0.0.0/12', '10.0.0.0/8');
 const RESERVED = 'fd00:0:c000::/34';
 const POOL = 'fd00:0:8000::-fd00:0:bfff:ffff:ffff:ffff:ffff:ffff';
 
@@ -42,7 +45,7 @@ async function start() {
   const { add, give, post, patch } = site;
   await add('fd00::/16', { kind: 'container', name: 'site' });
   await add('fd00:8::/32', { name: 'next', strategy: 'random' });
-  await add('10.0.0.0/8', { name: 'v4', gateway: 'first' });
+  await add(IPV4, { name: 'v4', gateway: 'first' });
   const settings = { excluded: ['fd00:0:7000::/36'], pools: [{ name: 'wide', range: POOL }] };
   assert.equal((await patch('/networks/vms', settings)).status, 200);
   const made = [
@@ -57,7 +60,7 @@ async function start() {
   const reservations = [
     await post('/networks/vms/reservations', { range: RESERVED, vm_id: 'new', reason: 'kept' }),
     await post('/networks/vms/reservations', { range: 'fd00:0:6000::/36', reason: 'kept' }),
-    await post('/networks/v4/reservations', { range: '10.128.0.0/14', reason: 'kept' }),
+    await post('/networks/v4/reservations', { range: '10.8.0.0/14', reason: 'kept' }),
   ].map(({ body }) => body.id ?? assert.fail(body.error));
   const targets: Targets = {
     networks: ['vms', 'site', 'v4'],
