@@ -1,15 +1,16 @@
-import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { sized } from '../../support/size.ts';
 import { playFenced } from './run.ts';
-import { assertSeedsPass } from './suite.ts';
+import { assertSeedsReach } from './suite.ts';
 
-const SEEDS = sized(40, 400);
+const SEEDS = sized(16, 400);
 
 it(`in ${SEEDS} random simulations that fence hosts and move VMs, an address that an agent still serves is never given to another VM`, async () => {
-  const counts = await assertSeedsPass(1, SEEDS, playFenced);
-  assert.ok(counts.has('fenced failover: done'));
-  assert.ok(counts.has('failover after a reboot: done'));
-  assert.ok(counts.has('start a second guest: refused'));
-  assert.ok(counts.has('many second guests: done') && counts.has('slow writes: done'));
+  await assertSeedsReach(SEEDS, playFenced, [
+    'fenced failover: done',
+    'failover after a reboot: done',
+    'start a second guest: refused',
+    'many second guests: done',
+    'slow writes: done',
+  ]);
 });

@@ -7,6 +7,7 @@ import type { Line, Stage } from './stage.ts';
 /** The most lines of a short trace. */
 const SHORT = 80;
 const PROGRESS_EVERY = 100;
+const MAX_MORE_SEEDS = 40;
 
 interface Summary {
   /** The seeds that have failed, by the kind of failure. */
@@ -57,6 +58,17 @@ export async function assertSeedsPass(first: number, last: number, play?: Play):
   });
   assert.equal(failures.size, 0, printed.join('\n'));
   return counts;
+}
+
+/** Asserts that the first seeds pass, and that each outcome occurs. A change of the agent changes all runs, so that may take more seeds. */
+export async function assertSeedsReach(seeds: number, play: Play, outcomes: readonly string[]): Promise<void> {
+  let counts = await assertSeedsPass(1, seeds, play);
+  let unseen = outcomes.filter((outcome) => !counts.has(outcome));
+  for (let seed = seeds + 1; seed <= seeds + MAX_MORE_SEEDS && unseen.length > 0; seed++) {
+    counts = await assertSeedsPass(seed, seed, play);
+    unseen = unseen.filter((outcome) => !counts.has(outcome));
+  }
+  assert.deepEqual(unseen, []);
 }
 
 /** The faults, and whatever names the VMs or addresses of the failure. If that is long, details are shown only near the end. */
