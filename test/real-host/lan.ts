@@ -52,13 +52,22 @@ export async function buildLan(hv1: RealHost, hv2: RealHost): Promise<Lan> {
  *
  * @param network a network of libvirt; without one, the guest is on the bridge br0
  */
-export async function startGuest(host: RealHost, name: string, address: string, network?: string): Promise<void> {
+export function startGuest(host: RealHost, name: string, address: string, network?: string): Promise<void> {
   const nic = network === undefined ? nicXml('bridge', 'br0', address) : nicXml('network', network, address);
+  return bootGuest(host, name, nic, KERNEL_FLAGS);
+}
+
+/** Like {@link startGuest} on br0, but the guest has a static configuration. */
+export function startStaticGuest(host: RealHost, name: string, address: string, ip: string): Promise<void> {
+  return bootGuest(host, name, nicXml('bridge', 'br0', address), `${KERNEL_FLAGS} ip=${ip}:::255.255.255.0`);
+}
+
+async function bootGuest(host: RealHost, name: string, nic: string, kernelFlags: string): Promise<void> {
   await host.write(
     'guest.xml',
     `<domain type="qemu"><name>${name}</name><memory unit="MiB">128</memory>
       <os><type arch="x86_64" machine="pc">hvm</type>
-        <kernel>/opt/vmlinux</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${KERNEL_FLAGS}</cmdline></os>
+        <kernel>/opt/vmlinux</kernel><initrd>/opt/initrd.cpio</initrd><cmdline>${kernelFlags}</cmdline></os>
       <devices>${nic}<controller type="usb" model="none"/><memballoon model="none"/></devices></domain>`,
   );
   await host.run(`${COPY_KERNEL}; virsh define guest.xml; virsh start ${name}`);
