@@ -265,11 +265,18 @@ describe('hosts without an agent', () => {
   });
 
   it('no longer keep the VMs that they have started from other hosts once they are retired', async (t) => {
-    const { admin, run } = await start(t);
+    const { app, admin, run } = await start(t);
     const boot = (host: string) => admin.ip.allocate({ vm_id: '100', network: 'web', host });
     const { ip } = await boot('hook1');
     await assert.rejects(boot('hook2'), { code: 'host_mismatch' });
 
+    await run('host retire hook1 --force');
+    assert.equal((await boot('hook2')).ip, ip);
+
+    // Such a start does not bring hook1 back, so it is still retired when it fails again.
+    app.pass(1000);
+    await admin.ip.allocate({ vm_id: '100', network: 'web', host: 'hook1', take_over: true });
+    await assert.rejects(boot('hook2'), { code: 'host_mismatch' });
     await run('host retire hook1 --force');
     assert.equal((await boot('hook2')).ip, ip);
   });

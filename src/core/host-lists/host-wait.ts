@@ -225,7 +225,8 @@ export class HostWait {
   async retire(scope: Scope, name: string): Promise<void> {
     await this.#state.changes.run(scope, (origin) => {
       this.#requireFormat('A host without an agent cannot be retired');
-      return this.site.roster.isRetired(name) ? [] : [{ type: 'host_retired', name, ...origin }];
+      // A host stays retired while only tenants or plain requests use it, so a repetition must cover what it has started since.
+      return [{ type: 'host_retired', name, ...origin }];
     });
   }
 
