@@ -6,7 +6,7 @@ import { isUuid } from '../../../base/uuid.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import type { Declaration } from '../vms/declaration.ts';
-import { isOff } from '../vms/placement.ts';
+import { livingHostsOf } from '../vms/placement.ts';
 import { highestEpochOf, isSameAllocation } from '../vms/vm.ts';
 import type { LocalRequest, ReportedDomain, ResolvedNic } from './domain.ts';
 import { type DomainVm, inRealmsOf, vmOf } from './domain-vm.ts';
@@ -48,8 +48,9 @@ export function situationOf(
   const holders = existing.flatMap(({ allocation: { attributes } }) =>
     attributes.host === undefined || isOnHost(attributes, local.name) ? [] : [attributes.host],
   );
+  const living = existing.flatMap((each) => livingHostsOf(options, each));
   const isOrphan =
-    holders.length > 0 && holders.every((holder) => isOff(options, holder) || request.vacated?.includes(holder));
+    holders.length > 0 && holders.every((holder) => !living.includes(holder) || request.vacated?.includes(holder));
   const localEpoch = local.allocationsOf(id).length > 0 ? local.epochOf(id) : 0;
   const stored = Math.max(highestEpochOf(existing), localEpoch);
   const situation = { local, request, nics, vm, existing, holders, isOrphan, stored };
@@ -77,7 +78,8 @@ function refuseStranger(
   );
   const isMadeByHost = existing.every((each) => past?.madeByHosts.some((one) => isSameAllocation(one, each)));
   const isEntered = !isUuid(id) && !hasStarted(existing) && !isMadeByHost;
-  const mayLose = (holder: string) => options.hosts.all.has(holder) || isOff(options, holder);
+  const living = existing.flatMap((each) => livingHostsOf(options, each));
+  const mayLose = (holder: string) => options.hosts.all.has(holder) || !living.includes(holder);
   // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
   if (knowsMac && (!isEntered || isRestored) && holders.every(mayLose)) return;
   const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(existing[0]?.network.vrf));

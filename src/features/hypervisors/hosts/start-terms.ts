@@ -7,8 +7,7 @@ import type { HostTable } from '../host-state/table.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { awaitedStartError } from '../holds/awaited-hosts.ts';
 import { disputedStartError, findDisputeOf } from '../holds/disputed-addresses.ts';
-import { placedOn } from '../../../core/pool/decide/host.ts';
-import { isOff, placementOf } from '../vms/placement.ts';
+import { livingHostsOf, placementOf } from '../vms/placement.ts';
 import { networksOfNics, type ReportedDomain } from './domain.ts';
 import { nextEpoch, staleRequestError } from './epoch.ts';
 import { formerHostsOf, hasUnansweredHold } from './holds.ts';
@@ -118,8 +117,8 @@ export function refuseAwaitedClaim(
 function refuseSecondStart(options: HostOptions, situation: VmSituation): void {
   const { hosts } = options;
   const { local, request, existing } = situation;
-  const migrating = existing.flatMap(({ allocation: { attributes } }) =>
-    attributes.migrating_to === undefined ? [] : placedOn(attributes).filter((host) => !isOff(options, host)),
+  const migrating = existing.flatMap((each) =>
+    each.allocation.attributes.migrating_to === undefined ? [] : livingHostsOf(options, each),
   );
   const host = [...migrating, ...rivalsOf(hosts, situation)].find(
     (other) => other !== local.name && !request.vacated?.includes(other),

@@ -6,6 +6,7 @@ import type { Attributes } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { handOverError, permittedReport } from '../../../core/engine/scope/host-token.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { tenantRealm } from '../../../core/roster/realm.ts';
 import type { Declaration } from './declaration.ts';
 import type { VmOptions } from './options.ts';
 import { highestEpochOf } from './vm.ts';
@@ -53,11 +54,27 @@ export function placementOf(
 }
 
 /** What is known about the hosts with an agent, and about those without one. */
-type KnownHosts = Pick<VmOptions, 'hosts' | 'roster'>;
+type KnownHosts = Pick<VmOptions, 'hosts' | 'roster' | 'realms'>;
 
 /** Whether an operator has declared a host dead, with or without an agent, and the host has not reported since. */
 export function isOff({ hosts, roster }: KnownHosts, name: string): boolean {
   return hosts.all.has(name) ? hosts.isDead(name) : roster.isRetired(name);
+}
+
+/**
+ * Returns the hosts that have an address or are receiving it, and are not off. A host without an agent stays retired while only tenants or
+ * plain requests use it. So it counts as living for an address that it has got or started since, and for a tenant that has heard from it.
+ */
+export function livingHostsOf(known: KnownHosts, { network, allocation }: LocatedAllocation): string[] {
+  const { hosts, roster, realms } = known;
+  const { allocated_at, attributes } = allocation;
+  const usedAt = Math.max(allocated_at, attributes.running_since ?? 0);
+
+  return placedOn(attributes).filter((name) => {
+    if (hosts.all.has(name)) return !hosts.isDead(name);
+    if (usedAt > (roster.retiredAt(name) ?? -Infinity)) return true;
+    return roster.ofHost(name).some(({ realm }) => realm === tenantRealm(realms.tenantOf(network)));
+  });
 }
 
 /**
@@ -68,9 +85,7 @@ export function livingRivalOf(
   allocations: readonly LocatedAllocation[],
   target: string,
 ): string | undefined {
-  return allocations
-    .flatMap(({ allocation }) => placedOn(allocation.attributes))
-    .find((host) => host !== target && !isOff(known, host));
+  return allocations.flatMap((each) => livingHostsOf(known, each)).find((host) => host !== target);
 }
 
 /** Whether a VM is placed on other hosts than the reported one, and all of them are declared dead. Taking it over then needs no `force`. */

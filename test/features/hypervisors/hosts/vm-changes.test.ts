@@ -104,6 +104,42 @@ describe('a VM of a dead host', () => {
     for (const id of ids) assert.equal((await vms.get(id)).host, 'hv2');
   });
 
+  it('a retired host keeps the VMs that it has got since, until it is retired again', async (t) => {
+    const { app, admin, vms, hv2 } = await start(t);
+    await vms.set('old', { nics: nicsOf(3), host: 'plain' });
+    await admin.hosts.declareDead('plain');
+    await admin.hosts.remove('plain');
+
+    app.pass(1000);
+    await vms.set(UUID, { nics: nicsOf(4), host: 'plain' });
+    const boot = () => hv2.client.hosts.declareVm('hv2', UUID, { reason: 'start', nics: [nicOf(4)] });
+    await assert.rejects(boot(), MISMATCH);
+    await assert.rejects(vms.set(UUID, { nics: nicsOf(4), host: 'hv2' }), MISMATCH);
+    await assert.rejects(vms.move(UUID, { host: 'hv2' }), MISMATCH);
+
+    await admin.hosts.declareDead('plain');
+    await boot();
+  });
+
+  it("a retired host keeps a tenant's VMs once it reports for that tenant again", async (t) => {
+    const { admin, vms, clientWith } = await start(t);
+    await admin.tokens.setTenant({ name: 'acme', vrfs: ['acme'] });
+    await admin.networks.add({ name: 'shop', cidr: '10.8.0.0/28', vrf: 'acme' });
+    const { secret } = await admin.tokens.create({ name: 'acme', role: 'allocator', tenant: 'acme' });
+    const acme = clientWith(secret);
+    const declare = (host: string) => acme.vms.set(UUID, { nics: [{ name: 'eth0', ...nicOf(3, 'shop') }], host });
+    await declare('plain');
+    await vms.set('other', { nics: nicsOf(4), host: 'plain' });
+    await admin.hosts.declareDead('plain');
+
+    await acme.offer({ host: 'plain', allocations: [], complete: true });
+    await assert.rejects(declare('spare'), MISMATCH);
+    await vms.set('other', { nics: nicsOf(4), host: 'hv2' });
+
+    await admin.hosts.declareDead('plain', { force: true });
+    await declare('spare');
+  });
+
   it("a dead host's migrating VM goes only to the migration's target, where it may be running", async (t) => {
     const { vms, hv2, epoch, kill } = await start(t);
     await hv2.declare(1, { reason: 'migrate' }, epoch);
