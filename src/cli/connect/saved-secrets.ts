@@ -2,7 +2,11 @@
 import type { NewToken } from '../../api/schemas/tokens.ts';
 import type { Context } from '../command.ts';
 import { writeSetupFile } from '../setup/files.ts';
+import { serviceUnit } from '../setup/local-service.ts';
+import { Programs } from '../setup/programs.ts';
 import { ADMIN_TOKEN_PATH, savedSecretIn } from '../setup/server/admin.ts';
+import { isThisService } from '../setup/server/endpoint.ts';
+import { environmentOf, serviceConfigOf } from '../setup/service-data.ts';
 import { replaceLoginToken } from './login.ts';
 import { targetOf } from './target.ts';
 
@@ -22,7 +26,9 @@ export async function prepareSavedSecrets(context: Context): Promise<(rotated: N
   const { out, client } = context;
   const { tokens } = await client();
   const names = new Map<SecretFile, string | undefined>();
-  for (const file of secretFilesOf(context)) names.set(file, await tokens.nameOf(file.secret).catch(() => undefined));
+  for (const file of await secretFilesOf(context)) {
+    names.set(file, await tokens.nameOf(file.secret).catch(() => undefined));
+  }
 
   return ({ name, secret }) => {
     for (const [{ path, save, advice = '' }, owner] of names) {
@@ -40,8 +46,8 @@ export async function prepareSavedSecrets(context: Context): Promise<(rotated: N
 }
 
 /** Returns only the files whose secret is known to be for this service, because another service must never receive it. */
-function secretFilesOf({ input, env }: Context): SecretFile[] {
-  const { db, login, token } = targetOf(input.flags, env);
+async function secretFilesOf({ input, env }: Context): Promise<SecretFile[]> {
+  const { server, db, login, token } = targetOf(input.flags, env);
   if (db !== undefined) return [];
 
   const files: SecretFile[] = [];
@@ -51,14 +57,25 @@ function secretFilesOf({ input, env }: Context): SecretFile[] {
 
   const admin = readableAdminSecret();
   if (admin !== undefined && [token, login?.token].includes(admin)) {
-    files.push({
-      path: ADMIN_TOKEN_PATH,
-      secret: admin,
-      save: (secret) => writeSetupFile(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600),
-      advice: 'Copy that file again, with a new backup, to where you keep your copies.',
-    });
+    // A trial restore accepts the same secret, and its rotation must not replace the secret of the real service.
+    const isOwn = await isOwnService(server, env);
+    const save = (secret: string) => {
+      if (!isOwn) throw new Error(`${server} is not the service on this machine`);
+      writeSetupFile(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600);
+    };
+    const advice = 'Copy that file again, with a new backup, to where you keep your copies.';
+    files.push({ path: ADMIN_TOKEN_PATH, secret: admin, save, advice });
   }
   return files;
+}
+
+async function isOwnService(server: string, env: NodeJS.ProcessEnv): Promise<boolean> {
+  try {
+    const unit = serviceUnit(new Programs(env));
+    return await isThisService(server, serviceConfigOf(unit, environmentOf(unit)).port);
+  } catch {
+    return false; // the unit's settings are invalid
+  }
 }
 
 function readableAdminSecret(): string | undefined {

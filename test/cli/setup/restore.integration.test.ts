@@ -143,6 +143,17 @@ describe('ippool setup server --restore', { skip: missingHypervisor() }, () => {
     assert.equal(await server.run('ippool token list > /dev/null; cat /etc/ippool/admin.token'), secret);
   });
 
+  it('token rotate leaves admin.token alone if it rotates that token in a copy of the service', async () => {
+    const secret = await server.run('ippool backup trial.gz > /dev/null; cat /etc/ippool/admin.token');
+    await server.run('ippool restore trial.gz --db trial');
+    await server.machine.start(`sh -c 'echo $$ > trial.pid; exec ippool serve --data trial --port 9001'`, 'trial.log');
+    await server.machine.until('curl -fsS http://127.0.0.1:9001/readyz');
+
+    await server.run(`IPPOOL_TOKEN=${secret.trim()} ippool token rotate admin-2 --server http://127.0.0.1:9001
+      kill $(cat trial.pid)`);
+    assert.equal(await server.run('cat /etc/ippool/admin.token'), secret);
+  });
+
   it(
     "ippool restore refuses a cluster node's data folder, and advises setup server instead",
     { skip: missingEtcd() },
