@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, chownSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { syncBuiltinESMExports } from 'node:module';
 import os, { tmpdir } from 'node:os';
@@ -214,6 +214,16 @@ describe('a command with a login', () => {
     }
     assertEnds(await ippool(['token', 'rotate', 'anna'], { env }), 0, `Saved the new secret in ${loginPath(env)}`);
     assertEnds(await ippool(['token', 'list'], { env }), 0, 'anna');
+  });
+
+  it('a rotation under sudo -E leaves the login readable by its user', { skip: process.getuid?.() !== 0 }, async () => {
+    const created = await ippool('token create ben --role admin --quiet'.split(' '), { env: loggedIn() });
+    const env = loggedIn({ token: created.stdout.trim() });
+    const path = loginPath(env) ?? '';
+    chownSync(path, 1000, 1000);
+
+    assertEnds(await ippool(['token', 'rotate', 'ben'], { env }), 0, 'Saved the new secret');
+    assert.equal(statSync(path).uid, 1000);
   });
 
   it('a command does not advise starting a new service when the logged-in service is down', async () => {

@@ -1,6 +1,6 @@
 // Stores the login that `ippool login` saves for one user. Its folder comes only from the environment, never from the system's user
 // database, so a command that runs without HOME has no login; see ./missing-home.ts.
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, lchownSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { KnownNode } from '../../client/known-nodes.ts';
 import { readNodes, saveNodes } from '../../client/nodes-file.ts';
@@ -69,7 +69,10 @@ export function saveLogin(login: LoginDetails, env: NodeJS.ProcessEnv): string {
 
 /** Unlike {@link saveLogin}, it keeps the nodes that the login has learned. @throws Error from the file system */
 export function replaceLoginToken(login: SavedLogin, token: string): void {
+  const { uid, gid } = statSync(login.path);
   writeLogin(login.path, { ...login, token });
+  // Under `sudo -E`, the login is that of another user, who could not read root's file.
+  if (statSync(login.path).uid !== uid) lchownSync(login.path, uid, gid);
 }
 
 function writeLogin(path: string, { server, token, ca, cert_file, key_file }: LoginDetails): void {
