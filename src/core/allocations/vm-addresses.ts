@@ -3,11 +3,13 @@ import { MINUTE_MS } from '../../base/time-units.ts';
 import { decideHostRelease, isOnHost } from '../pool/decide/host.ts';
 import type { Origin, PoolEvent } from '../pool/events/events.ts';
 import type { Earmark } from '../engine/commit/decision.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
 import { declaredPosition } from '../pool/allocation/declaration.ts';
 import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
 import { allocationsOfVm } from '../pool/owner/declared-owner.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
+import { isFirstNicName } from '../pool/owner/nic-name.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 import { notFoundError, type ReleaseConditions } from './allocations.ts';
@@ -171,7 +173,7 @@ export class VmAddresses {
       return { events: refused.flatMap(({ events }) => events), result: { freed: [], refusal: refused[0]?.refusal } };
     }
 
-    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(located));
+    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(this.#core, located));
     const freed = granted.map(({ located }) => located);
     const events = granted.flatMap((each) => each.events);
     if (isSelective && freed.length < vm.length) events.push(...this.#decideTwins(scope, freed, origin));
@@ -260,11 +262,21 @@ function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): reado
 
 /**
  * A stop spares what a user has declared. It also spares the unnamed NIC beside a declared one, because the next start would otherwise take
- * the declared NIC for the unnamed one, and two NICs would have one address.
+ * the declared NIC for the unnamed one, and two NICs would have one address. A start may choose among several networks, so a later NIC such
+ * as `eth1` counts in any network of the VM.
  */
-export function outlastsStop({ network, allocation }: LocatedAllocation): boolean {
-  const kin = allocation.nic === '' ? allocationsOfVm(network, allocation.vm_id) : [allocation];
-  return kin.some(({ attributes }) => declaredPosition(attributes) !== undefined);
+export function outlastsStop({ pool, realms }: Core, { network, allocation }: LocatedAllocation): boolean {
+  if (allocation.nic !== '') return isDeclared(allocation);
+  if (allocationsOfVm(network, allocation.vm_id).some(isDeclared)) return true;
+
+  const vm = vmsAmong(realms, pool.ofVm(allocation.vm_id)).find((addresses) =>
+    addresses.some((each) => each.network === network && each.allocation.offset === allocation.offset),
+  );
+  return vm?.some((each) => isDeclared(each.allocation) && !isFirstNicName(each.allocation.nic)) ?? false;
+}
+
+function isDeclared({ attributes }: Allocation): boolean {
+  return declaredPosition(attributes) !== undefined;
 }
 
 function vmNotFound(vm_id: string, home: Network | undefined): PoolError {

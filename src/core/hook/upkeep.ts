@@ -170,7 +170,7 @@ export class FolderUpkeep {
 
   #bootOf(record: LocatedAllocation): string | undefined {
     const { call, boot } = this.#folder;
-    const endsAtStop = call.releasesOnStop && !outlastsStop(record);
+    const endsAtStop = call.releasesOnStop && !outlastsStop(this.#core, record);
     return endsAtStop || record.allocation.attributes.lifetime === 'run' ? boot : undefined;
   }
 

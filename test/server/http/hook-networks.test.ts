@@ -27,7 +27,11 @@ async function makeSite() {
     async fill(network: string) {
       for (let number = 0; number < 14; number++) await start(`${network.replace('/', '-')}-${number}`, network);
     },
-    release: (vm_id: string) => api.delete('/api/v1/hook/release').query({ host: 'hv1', vm_id }).expect(200),
+    release: (vm_id: string, fields = {}) =>
+      api
+        .delete('/api/v1/hook/release')
+        .query({ host: 'hv1', vm_id, ...fields })
+        .expect(200),
     async shortages() {
       const { shortages } = (await api.get('/api/v1/summary')).body;
       return shortages.full_networks.count + shortages.nearly_full_networks.count + shortages.little_room.count;
@@ -62,6 +66,15 @@ describe('a hook that names other networks for when the first is full', () => {
     const ip = await start('a', 'dmz2');
     const nic_changes = { set: [{ name: 'eth1', networks: ['dmz'] }] };
     await api.put('/api/v1/vms/a').send({ nic_changes }).expect(200);
+    assert.equal(await start('a', 'dmz+dmz2'), ip);
+  });
+
+  it('a stop that releases does not leave the VM with the address of an added NIC in another network', async () => {
+    const { api, start, release } = await makeSite();
+    const ip = await start('a', 'dmz2');
+    const nic_changes = { set: [{ name: 'eth1', networks: ['dmz'] }] };
+    await api.put('/api/v1/vms/a').send({ nic_changes }).expect(200);
+    await release('a', { command: 'stop' });
     assert.equal(await start('a', 'dmz+dmz2'), ip);
   });
 
