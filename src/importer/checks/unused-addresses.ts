@@ -1,6 +1,6 @@
 // Finds the addresses that a file shows, but that no imported row has. reservations.ts keeps them from VMs.
 
-import { clipSpans, joinSpans, type Span } from '../../base/collections/span.ts';
+import { clipSpans, joinSpans, type Span, spanAt } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
 import { type Mention, mentionsIn } from '../formats/mentions.ts';
 import { formatAddress } from '../../base/net/address.ts';
@@ -23,26 +23,36 @@ export interface UnusedAddress {
   readonly network: NetworkOfImport | undefined;
 }
 
+type SpansByFamily = Readonly<Record<Range['family'], readonly Span[]>>;
+
+/** The addresses that the rows allocate in one VRF, and the lines of those rows. */
+interface VrfImport {
+  readonly vrf: unknown;
+  readonly spans: SpansByFamily;
+  readonly lines: readonly Span[];
+}
+
 /**
  * Finds each address and range of a file that is in a known network but is not imported, and each network of a title that is not added.
  * This one search serves all formats.
  */
 export function findUnusedAddresses(rows: FileRows, known: readonly NetworkOfImport[]): UnusedAddress[] {
-  const { imported, vrfs } = surveyOf(rows, known);
+  const { imported, imports, vrfs } = surveyOf(rows, known);
   const seen = new Set([...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr)));
   const found: UnusedAddress[] = [];
+  const unimportedIn = vrfs.size > 1 ? vrfSearchOf(rows, known, imports, vrfs) : () => [];
 
   /** Returns whether the mention is listed. @param isCertain whether its addresses are in use even if they are the whole network */
   const examine = (mention: Mention, isCertain = false) => {
-    const { family, first, last } = mention.range;
-    const [taken] = clipSpans(imported[family], first, last);
+    const { first, last } = mention.range;
     const text = textOf(mention);
-    if ((taken?.first === first && taken.last === last) || seen.has(text)) return false;
-    seen.add(text);
+    if (seen.has(text)) return false;
 
-    const around = networksAround(mention.range, known, vrfs);
+    const isImported = isCovered(mention.range, imported);
+    if (!isImported) seen.add(text);
+    const around = isImported ? unimportedIn(mention) : networksAround(mention.range, known, vrfs);
     const networks = around.filter((network) => (isCertain && first !== last) || !describesNetwork(mention, network));
-    const listed = around.length === 0 && rows.titledNetworks.has(text) ? [undefined] : networks;
+    const listed = !isImported && around.length === 0 && rows.titledNetworks.has(text) ? [undefined] : networks;
     for (const network of listed) found.push({ mention, text, network });
     return listed.length > 0;
   };
@@ -62,6 +72,42 @@ export function findUnusedAddresses(rows: FileRows, known: readonly NetworkOfImp
   for (const mention of unappliedSettingsOf(rows, known)) examine(mention);
   for (const mention of unaccountedIn(rows)) examine(mention);
   return found;
+}
+
+/**
+ * An address that a row imports into one VRF may be another device's in a second VRF. Returns a function that finds the networks of such a
+ * mention, each only once. A mention belongs to the VRF of the row in its line. In a title or in a row that is left out, it may be of any.
+ */
+function vrfSearchOf(
+  rows: FileRows,
+  known: readonly NetworkOfImport[],
+  imports: readonly VrfImport[],
+  vrfs: ReadonlySet<unknown>,
+) {
+  const otherLines = new Set(
+    [...rows.leftOut, ...rows.invalid, ...rows.mentions, ...rows.inUse].map(({ line }) => line),
+  );
+  const seen = new Set<string>();
+
+  return (mention: Mention): NetworkOfImport[] => {
+    const { line, range } = mention;
+    const isImportedBy = ({ spans }: VrfImport) => isCovered(range, spans);
+    const ofLine = imports.filter(({ lines }) => spanAt(lines, BigInt(line)));
+    // A line of neither kind may be the continuation of the row that imports the address.
+    if (ofLine.length > 0 ? ofLine.some(isImportedBy) : !otherLines.has(line)) return [];
+
+    const around = networksAround(range, known, vrfs);
+    const isIn = (some: readonly VrfImport[], network: NetworkOfImport) => some.some(({ vrf }) => vrf === network.vrf);
+    const importing = imports.filter(isImportedBy);
+    if (!around.some((network) => isIn(importing, network))) return [];
+
+    const keyOf = (network: NetworkOfImport) => `${vrfAndCidrOf(network)} ${textOf(mention)}`;
+    const networks = around
+      .filter((network) => (ofLine.length > 0 ? isIn(ofLine, network) : !isIn(importing, network)))
+      .filter((network) => !seen.has(keyOf(network)));
+    for (const network of networks) seen.add(keyOf(network));
+    return networks;
+  };
 }
 
 /** Returns the networks that a range overlaps. If they are in several VRFs, those that the file uses are meant. */
@@ -156,38 +202,53 @@ function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gatewa
   return first <= base + 2n && last >= end - 2n && !saysInUse([text]);
 }
 
-/** Returns the addresses that the rows allocate, and the VRFs of the rows and of the file's networks. */
+function isCovered({ family, first, last }: Range, spans: SpansByFamily): boolean {
+  const [taken] = clipSpans(spans[family], first, last);
+  return taken?.first === first && taken.last === last;
+}
+
+/** Returns the addresses that the rows allocate, in all and by VRF, and the VRFs of the rows and of the file's networks. */
 function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOfImport[]) {
-  const spans: Record<Range['family'], { first: bigint; last: bigint }[]> = { 4: [], 6: [] };
   const vrfs = new Set<unknown>();
   for (const index of networks.indexes()) {
     const row = networks.at(index);
     if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
   }
 
-  // A row without a VRF is in that of the network that it names.
-  const named = new Set<unknown>();
+  const vrfsByName = new Map<unknown, Set<unknown>>();
+  for (const { id, name, cidr, vrf } of known) {
+    for (const text of [id, name, formatCidr(cidr)]) vrfsByName.getOrInsert(text, new Set()).add(vrf);
+  }
+
+  const all: Record<Range['family'], Span[]> = { 4: [], 6: [] };
+  const byVrf = new Map<unknown, typeof all & { lines: Span[] }>();
   for (const index of allocations.indexes()) {
     const row = allocations.at(index);
     if (!isObject(row)) continue;
 
-    const network = row.network ?? row.network_id ?? row.cidr;
-    if (row.vrf === undefined && network) named.add(network);
-    else vrfs.add(row.vrf ?? DEFAULT_VRF);
-
     const range = requestedRangeOf(row) ?? parseRange(String(row.ip ?? row.ip_address));
-    if (!range) continue;
+    if (range) append(all[range.family], range);
 
-    // Join neighbors at once, so that a large file in the order of its addresses takes little memory.
-    const previous = spans[range.family].at(-1);
-    if (previous?.last === range.first - 1n) previous.last = range.last;
-    else spans[range.family].push({ first: range.first, last: range.last });
+    // A row without a VRF is in that of the network that it names.
+    const network = row.network ?? row.network_id ?? row.cidr;
+    const ofRow = row.vrf === undefined && network ? (vrfsByName.get(network) ?? []) : [row.vrf ?? DEFAULT_VRF];
+    const line = BigInt(allocations.lineOf(index));
+    for (const vrf of ofRow) {
+      vrfs.add(vrf);
+      const own = byVrf.getOrInsertComputed(vrf, () => ({ 4: [], 6: [], lines: [] }));
+      append(own.lines, { first: line, last: line });
+      if (range) append(own[range.family], range);
+    }
   }
 
-  for (const { id, name, cidr, vrf } of known) {
-    if ([id, name, formatCidr(cidr)].some((text) => named.has(text))) vrfs.add(vrf);
-  }
+  const joined = (spans: SpansByFamily): SpansByFamily => ({ 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) });
+  const imports = [...byVrf].map(([vrf, own]): VrfImport => ({ vrf, spans: joined(own), lines: joinSpans(own.lines) }));
+  return { imported: joined(all), imports, vrfs: vrfs.size > 0 ? vrfs : new Set([DEFAULT_VRF]) };
+}
 
-  const imported: Record<Range['family'], Span[]> = { 4: joinSpans(spans[4]), 6: joinSpans(spans[6]) };
-  return { imported, vrfs: vrfs.size > 0 ? vrfs : new Set([DEFAULT_VRF]) };
+/** Joins neighbors at once, so that a large file in the order of its addresses takes little memory. */
+function append(spans: Span[], { first, last }: Span): void {
+  const previous = spans.at(-1);
+  if (previous?.last === first - 1n) spans[spans.length - 1] = { first: previous.first, last };
+  else spans.push({ first, last });
 }

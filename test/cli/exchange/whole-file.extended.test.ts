@@ -59,6 +59,28 @@ describe('ippool import accounts for the whole file', () => {
     }
   });
 
+  it('import reserves an address in one VRF although a row imports it into another', async (t) => {
+    const site = await startSite(t);
+    const red = await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'red' });
+    const blue = await site.client.networks.add({ cidr: '10.7.0.0/24', vrf: 'blue' });
+    const rows = [
+      ['10.7.0.10', 'red', ''],
+      ['10.7.0.11', 'red', 'backup of 10.7.0.10'],
+      ['10.7.0.12', 'blue', 'its card has 10.7.0.11'],
+    ];
+    const json = JSON.stringify(
+      rows.map(([ip, vrf]) => ({ ip, vrf })),
+      null,
+      2,
+    );
+    assert.deepEqual(mentionedIn(await site.import(json, '--dry-run')), []);
+
+    await site.import(['IP,VRF,Notes', ...rows, '10.7.0.10:8006,blue,'].join('\n'), '--no-strict');
+    const reservedIn = async (id: string) =>
+      (await site.client.networks.reservations(id)).map(({ range }) => range).sort();
+    assert.deepEqual([await reservedIn(red.id), await reservedIn(blue.id)], [[], ['10.7.0.10', '10.7.0.11']]);
+  });
+
   it('import warns of each new network without a gateway, unless the file says none', async (t) => {
     const site = await startSite(t);
     for (const file of [
