@@ -118,6 +118,13 @@ export class Allocations {
     }
   }
 
+  /** Returns the networks among which a request chooses for a new VM. They differ from the named ones during and after a renumbering. */
+  destinationsOf(scope: Scope, { network, otherNetworks = [], vrf }: RequestedAllocation): Network[] {
+    return [network, ...otherNetworks]
+      .flatMap((name) => this.#core.visibility.named(scope, name, vrf))
+      .map((named) => this.#forwarding.destinationOf(scope, named));
+  }
+
   /**
    * Allocates for several requests atomically, such as both families of a dual-stack VM, a list of addresses, or an atomic bulk request.
    *

@@ -59,9 +59,13 @@ export class Forwarding {
     const network =
       this.#currentOf(chain, find) ??
       this.#currentOf(this.#partsOf(scope, named, splitFrom, owner), find) ??
-      chain.find(({ settings }) => !settings.drain) ??
-      named;
+      this.destinationOf(scope, named);
     return { network, isForwarded: network !== named };
+  }
+
+  /** Returns the network that serves a new VM's request for this one. */
+  destinationOf(scope: Scope, named: Network): Network {
+    return this.#chainFrom(scope, named).find(({ settings }) => !settings.drain) ?? named;
   }
 
   /** Returns a network, and those into which it is renumbered. */

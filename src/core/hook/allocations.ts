@@ -36,19 +36,15 @@ export class HookAllocations {
       if (!request) throw error;
 
       // A network that this hook does not name is of no use to it, so the alarm must sound.
-      const full = this.#networksOf(scope, request);
+      const full = this.#allocations.destinationsOf(scope, request);
       for (const network of full) await this.#mark(scope, network, (ids) => ids.filter((id) => hasId(full, id)));
       throw new PoolError(error.code, `${error.message}. ${fullText(request)}`, error.details);
     }
 
     for (const request of requests.filter(({ otherNetworks }) => otherNetworks?.length)) {
-      await this.#link(scope, this.#networksOf(scope, request));
+      await this.#link(scope, this.#allocations.destinationsOf(scope, request));
     }
     return results;
-  }
-
-  #networksOf(scope: Scope, { network, otherNetworks = [], vrf }: RequestedAllocation): Network[] {
-    return [network, ...otherNetworks].flatMap((name) => this.#core.visibility.named(scope, name, vrf));
   }
 
   /** Only adds to the marks, because hosts that name different networks would otherwise change them with every start. */

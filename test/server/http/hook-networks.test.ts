@@ -129,6 +129,23 @@ describe('a hook that names other networks for when the first is full', () => {
     assert.equal(await shortages(), 1);
   });
 
+  for (const [old, full] of [
+    ['dmz', 'new'],
+    ['dmz2', 'dmz'],
+  ] as const) {
+    it(`the summary is calm while one of the networks has room, after ${old} has been renumbered`, async () => {
+      const { api, attempt, start, fill, shortages } = await makeSite();
+      await api.post('/api/v1/networks').send({ name: 'new', cidr: '10.3.0.0/28' }).expect(201);
+      await api.post(`/api/v1/networks/${old}/renumbering`).send({ to: 'new' }).expect(200);
+      await fill(full);
+      await start('a', 'dmz+dmz2');
+      assert.equal(await shortages(), 0);
+
+      await attempt('b', 'dmz').expect(503);
+      assert.equal(await shortages(), 1);
+    });
+  }
+
   it('the new parts of a split network keep their alarm, and can be merged again', async () => {
     const { api, start, fill, shortages } = await makeSite();
     await api.post('/api/v1/networks').send({ name: 'wide', cidr: '10.3.0.0/27' }).expect(201);
