@@ -76,7 +76,7 @@ export class HostWait {
   readonly #named: readonly string[];
   /** What this process has seen of each host. */
   readonly #calledAt = new Map<string, number>();
-  readonly #obstacles = new Map<string, string>();
+  readonly #obstacles = new Map<string, { readonly text: string; readonly losses: number }>();
   /** The last host that has reported under a name that `--wait-for` lacks, which may be a misspelling. */
   #unnamed: string | undefined;
 
@@ -117,8 +117,8 @@ export class HostWait {
 
     // One missing network stops all hosts, so one obstacle at a time is enough.
     const sentences = [waitProblemOf(reasons)];
-    const host = hosts.find((each) => this.#obstacles.has(each));
-    if (host !== undefined) sentences.push(`${host} has reported, but ${this.#obstacles.get(host) ?? ''}`);
+    const host = hosts.find((each) => this.#obstacleOf(each) !== undefined);
+    if (host !== undefined) sentences.push(`${host} has reported, but ${this.#obstacleOf(host) ?? ''}`);
     if (this.#unnamed !== undefined && this.unheardNames.length > 0) {
       sentences.push(`${this.#unnamed} has reported, but is not in --wait-for`);
     }
@@ -189,7 +189,7 @@ export class HostWait {
         programs: [...new Set(own.map(({ program }) => program))],
         heardAt: Math.max(0, ...times) || undefined,
         isAwaited,
-        obstacle: isAwaited && realm === SITE_REALM ? this.#obstacles.get(host) : undefined,
+        obstacle: isAwaited && realm === SITE_REALM ? this.#obstacleOf(host) : undefined,
       };
     });
   }
@@ -247,7 +247,20 @@ export class HostWait {
   /** Notes why the report of an awaited host does not count, or that it does. */
   noteObstacle(host: string, obstacle: string | undefined): void {
     if (obstacle === undefined) this.#obstacles.delete(host);
-    else this.#obstacles.set(host, obstacle);
+    else this.#obstacles.set(host, { text: obstacle, losses: this.#lossesOf(host) });
+  }
+
+  /** A wait may end without another report, or on another node. So an obstacle counts only until the next loss. */
+  #obstacleOf(host: string): string | undefined {
+    const obstacle = this.#obstacles.get(host);
+    return obstacle?.losses === this.#lossesOf(host) ? obstacle.text : undefined;
+  }
+
+  /** Returns a number that grows with each loss for which a host may be awaited. */
+  #lossesOf(host: string): number {
+    const { roster } = this.site;
+    const realms = new Set([SITE_REALM, ...roster.allOfHost(host).map(({ realm }) => realm)]);
+    return [...realms].reduce((sum, realm) => sum + roster.generationOf(realm), 0);
   }
 
   #requireFormat(refusal: string): void {

@@ -4,6 +4,8 @@ import { describe, it } from 'node:test';
 import supertest from 'supertest';
 import { parseCidr } from '../../../src/base/net/cidr.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
+import { SITE_REALM } from '../../../src/core/roster/events.ts';
+import { decideLoss } from '../../../src/core/roster/loss.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { createTestApp } from '../../support/app.ts';
 import { ADMIN, RosterSite } from './site.ts';
@@ -230,6 +232,19 @@ describe('ending a wait', () => {
     assert.equal(why, 'ippool still waits for hv1, because its responses are elsewhere');
     assert.equal(site.notes.get('new URL'), undefined);
     assert.match(site.app.hostWait.report.problem, /hv1 has reported, but its responses are elsewhere/);
+  });
+
+  it('a wait does not quote an obstacle from the wait before it', async () => {
+    const { site } = await siteWithBackup();
+    await site.restore([...site.events]);
+    await site.call('hv1', undefined, { obstacle: 'its responses are elsewhere' });
+    await site.app.hostWait.resume(ADMIN);
+
+    const { changes, hostWait } = site.app;
+    await changes.run(ADMIN, (origin) => decideLoss(hostWait.site, { realm: SITE_REALM }, origin));
+    assert.ok(site.awaited.includes('hv1'));
+    assert.doesNotMatch(hostWait.report.problem, /elsewhere/);
+    assert.ok(hostWait.reporters(ADMIN).every(({ obstacle }) => obstacle === undefined));
   });
 
   it('a timer that reads another folder than the starts does not count', async () => {
