@@ -170,7 +170,10 @@ export class RenumberingJob {
     }
   }
 
-  /** Commits a step, unless the renumbering's status has changed in the meantime. Removes the renumbering if its old network is deleted. */
+  /**
+   * Commits a step, unless the renumbering's status has changed in the meantime. Removes the renumbering if its old network is deleted. The
+   * reservations of an abort stay then, because only the operator knows whether guests use those addresses.
+   */
   #commit(
     { source, status, created_at }: Renumbering,
     decide: (current: Renumbering, origin: Origin, earmark: Earmark) => RenumberingCommit,

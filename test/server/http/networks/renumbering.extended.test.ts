@@ -134,6 +134,19 @@ describe('a renumbering', () => {
     );
   });
 
+  it('after an abort, no other VM gets a new address that a guest may be using, even if the old network is deleted', async () => {
+    const { begin, post, patch, remove, get, work } = await start();
+    await begin();
+    await post(`${PATH}/abort`).then(() => work());
+    await patch('/networks/default', { drain: true });
+    await remove('/networks/default?force=true');
+    await work();
+
+    assert.deepEqual((await get('/renumberings')).body, []);
+    assert.equal((await post('/allocations', { network: 'new', vm_id: 'other', ip: '10.2.0.2' })).status, 409);
+    assert.equal((await post('/allocations', { network: 'new', vm_id: 'vm-2' })).body.ip, '10.2.0.3');
+  });
+
   it('a renumbering is refused if the target network is unsuitable, such as one of a different address family or one in another renumbering', async () => {
     const { add, give, begin, post, remove } = await start();
     await add('fd00::/64', { name: 'six' });
