@@ -84,7 +84,7 @@ describe('an error of the service advises commands and flags:', () => {
     ['reservation list -n 10.2.0.0/24', /several VRFs .*: use the network's ID/],
     ['network add 127.0.0.0/24', /loopback.* --special/],
     ['network carve site --cidr 10.1.32.0/24', /10\.1\.32\.0\/20.* ippool network blocks net-\w+ --status free/],
-    ['network delete default', /1 allocation: .* ippool network update default --drain .* --force/],
+    ['network delete default', /1 allocation: release it, .* ippool network update default --drain .* --force/],
     ['network update default -d new --if-match 0', /--if-match/],
     ['claim 10.50.0.7 --vm vm-2', /belongs to vm-1: add --force/],
     ['reconcile --live empty --apply', /1 of 1 allocation.* --force/],

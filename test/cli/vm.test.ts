@@ -59,6 +59,10 @@ describe('ippool vm', () => {
     const kept = await allocate('six', 'hv2');
     const first = await run('release', '--vm', 'pair');
     assert.deepEqual([first.code, first.stderr], [0, `Warning: Another VM with the ID pair keeps ${kept}\n`]);
+    assert.match(
+      (await run('release', '--vm', 'pair')).stderr,
+      /may be a retry.* ippool list --vm pair, .* by address /,
+    );
 
     await allocate('six', 'hv3');
     const { stderr } = await run('release', '--vm', 'pair', '-n', 'six');

@@ -1,6 +1,6 @@
 import type { ApiError } from '../../client/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
-import { plural } from '../../base/plural.ts';
+import { inflect, plural } from '../../base/plural.ts';
 import { describeSetAside, setAsideOf } from '../../base/set-aside.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Command } from '../command.ts';
@@ -53,8 +53,12 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     return `No network${where} has the ID, name, or CIDR ${network}: ${remedy}`;
   },
   ambiguous_vrf: ({ candidates, field, vm_id }, command, hasFlag) => {
-    if (command === 'release' && field === 'vm_id' && typeof vm_id === 'string') {
-      return `Nothing was released, because ${vm_id} may be several VMs, of different hosts or tenants: see ippool list --vm ${shellWord(vm_id)}, and release the right one by address`;
+    if (command === 'release' && (field === 'vm_id' || field === 'host') && typeof vm_id === 'string') {
+      const reason =
+        field === 'host'
+          ? `another VM with the ID ${vm_id} has just been released, and this may be a retry`
+          : `${vm_id} may be several VMs, of different hosts or tenants`;
+      return `Nothing was released, because ${reason}: see ippool list --vm ${shellWord(vm_id)}, and release the right one by address`;
     }
     if (!Array.isArray(candidates)) return undefined;
     const vrfs = new Set(candidates.map(({ vrf }: { readonly vrf: string }) => vrf));
@@ -70,7 +74,7 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
   },
   network_in_use: ({ network, count }, command) =>
     command === 'network delete' && typeof network === 'string' && typeof count === 'number'
-      ? `Network ${network} has ${plural(count, 'allocation')}: release them, or run ippool network update ${network} --drain and then delete it with --force`
+      ? `Network ${network} has ${plural(count, 'allocation')}: release ${inflect(count, 'it', 'them')}, or run ippool network update ${network} --drain and then delete it with --force`
       : undefined,
   network_draining: ({ network, status }) =>
     typeof network === 'string' && typeof status === 'string'

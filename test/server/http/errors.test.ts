@@ -39,7 +39,10 @@ describe('the message of an error has the problem and the remedy, for', () => {
     const { id } = await add('10.9.0.0/24');
     await give({ network: id, vm_id: 'a' });
     const error = async (path: string) => ((await remove(path)).body as ErrorBody).error;
-    assert.match(await error(`/networks/${id}`), /has 1 allocation: .*"drain":true.*--drain.*force=true.*--force/);
+    assert.match(
+      await error(`/networks/${id}`),
+      /has 1 allocation: release it .*"drain":true.*--drain.*force=true.*--force/,
+    );
     await give({ network: id, vm_id: 'b' });
     const forced = await error(`/networks/${id}?force=true`);
     assert.ok(forced.includes(`has 2 allocations and is not drained`), forced);

@@ -6,7 +6,7 @@ import { findSpecialUse } from '../../../base/net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
 import type { ListChange } from '../../../base/collections/list-change.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { plural } from '../../../base/plural.ts';
+import { inflect, plural } from '../../../base/plural.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
@@ -189,7 +189,7 @@ export function decideRemoveNetwork(
     const drain = `drain it (PATCH {"drain":true}, or ippool network update ${network.id} --drain)`;
     const text = force
       ? `${count} and is not drained: first ${drain}`
-      : `${count}: release them first; or ${drain}, then delete it with force (?force=true, or ippool network delete ${network.id} --force)`;
+      : `${count}: release ${inflect(network.count, 'it', 'them')} first; or ${drain}, then delete it with force (?force=true, or ippool network delete ${network.id} --force)`;
     throw inUseError(network, network.allocations(), text);
   }
   const released: PoolEvent[] = [];
