@@ -38,7 +38,7 @@ export const doctorOnly = (reason: DoctorOnly, finding: Diagnosis): Diagnosis =>
 export const NOT_SET_UP = unknown(
   'Setup',
   'this host has neither a service nor an agent',
-  'on a hypervisor, run ippool setup libvirt or ippool setup proxmox; for the service alone, ippool setup server',
+  'on a hypervisor, run ippool setup libvirt or ippool setup proxmox; for the service alone, ippool setup server. A host with vm-hook.sh needs no setup',
 );
 
 /** What the pointer to `ippool status` is about. */

@@ -7,7 +7,7 @@ import { subnetKey } from '../../drift/realizations/table.ts';
 import type { DriftEvent } from '../../../observed/records/events.ts';
 import { invalid, PoolError } from '../../../../base/errors.ts';
 import { refuseRenumbering } from '../../../ipam/plan/decide-renumbering.ts';
-import { plural } from '../../../../base/plural.ts';
+import { inflect, plural } from '../../../../base/plural.ts';
 import { decideRemoveNetwork, decideUpdateNetwork, type NetworkSpec } from '../../../../core/pool/decide/network.ts';
 import type { Origin, PoolEvent } from '../../../../core/pool/events/events.ts';
 import type { Network } from '../../../../core/pool/network/network.ts';
@@ -108,7 +108,7 @@ export class RealizationChange {
     }
     if (known.phase === 'deleting' && isRealizationUnderWay(known)) return { events: [], also: [] };
     if (count > 0) {
-      const text = `Network ${id} has ${plural(count, 'allocation')}: release them first`;
+      const text = `Network ${id} has ${plural(count, 'allocation')}: release ${inflect(count, 'it', 'them')} first`;
       throw new PoolError('network_in_use', text, { network: id });
     }
     refuseRenumbering(renumberings, [id]);
