@@ -101,7 +101,8 @@ function testPackage(): void {
   /** Starts a new VM on each host, and restarts the VMs from the step before. */
   async function startVms(): Promise<void> {
     for (const host of [hv1, hv2]) {
-      const [old, fresh] = [lastVm - 1, ++lastVm];
+      const old = lastVm - 1;
+      const fresh = ++lastVm;
       addresses[`vm${fresh}`] = `10.1.0.${101 + fresh}`;
       await define(host, fresh, 'bridge', 'br0');
       if (old > 0) await host.run(`virsh destroy vm${old}`);

@@ -1,5 +1,6 @@
 // Finds the addresses that a file shows, but that no imported row has. reservations.ts keeps them from VMs.
 
+import { SetMap } from '../../base/collections/set-map.ts';
 import { clipSpans, joinSpans, type Span, spanAt } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
 import { type Mention, mentionsIn } from '../formats/mentions.ts';
@@ -215,9 +216,9 @@ function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOf
     if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
   }
 
-  const vrfsByName = new Map<unknown, Set<unknown>>();
+  const vrfsByName = new SetMap<unknown, string>();
   for (const { id, name, cidr, vrf } of known) {
-    for (const text of [id, name, formatCidr(cidr)]) vrfsByName.getOrInsert(text, new Set()).add(vrf);
+    for (const text of [id, name, formatCidr(cidr)]) vrfsByName.add(text, vrf);
   }
 
   const all: Record<Range['family'], Span[]> = { 4: [], 6: [] };
@@ -231,11 +232,12 @@ function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOf
 
     // A row without a VRF is in that of the network that it names.
     const network = row.network ?? row.network_id ?? row.cidr;
-    const ofRow = row.vrf === undefined && network ? (vrfsByName.get(network) ?? []) : [row.vrf ?? DEFAULT_VRF];
+    const ofRow = row.vrf === undefined && network ? vrfsByName.get(network) : [row.vrf ?? DEFAULT_VRF];
     const line = BigInt(allocations.lineOf(index));
     for (const vrf of ofRow) {
       vrfs.add(vrf);
-      const own = byVrf.getOrInsertComputed(vrf, () => ({ 4: [], 6: [], lines: [] }));
+      const own = byVrf.get(vrf) ?? { 4: [], 6: [], lines: [] };
+      byVrf.set(vrf, own);
       append(own.lines, { first: line, last: line });
       if (range) append(own[range.family], range);
     }
