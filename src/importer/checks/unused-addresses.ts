@@ -216,9 +216,9 @@ function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOf
     if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
   }
 
-  const vrfsByName = new SetMap<unknown, string>();
-  for (const { id, name, cidr, vrf } of known) {
-    for (const text of [id, name, formatCidr(cidr)]) vrfsByName.add(text, vrf);
+  const byName = new SetMap<unknown, NetworkOfImport>();
+  for (const network of known) {
+    for (const text of [network.id, network.name, formatCidr(network.cidr)]) byName.add(text, network);
   }
 
   const all: Record<Range['family'], Span[]> = { 4: [], 6: [] };
@@ -232,9 +232,9 @@ function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOf
 
     // A row without a VRF is in that of the network that it names.
     const network = row.network ?? row.network_id ?? row.cidr;
-    const ofRow = row.vrf === undefined && network ? vrfsByName.get(network) : [row.vrf ?? DEFAULT_VRF];
+    const ofRow = row.vrf === undefined && network ? byName.get(network) : [{ vrf: row.vrf ?? DEFAULT_VRF }];
     const line = BigInt(allocations.lineOf(index));
-    for (const vrf of ofRow) {
+    for (const { vrf } of ofRow) {
       vrfs.add(vrf);
       const own = byVrf.get(vrf) ?? { 4: [], 6: [], lines: [] };
       byVrf.set(vrf, own);
