@@ -2,11 +2,7 @@
 import type { NewToken } from '../../api/schemas/tokens.ts';
 import type { Context } from '../command.ts';
 import { writeSetupFile } from '../setup/files.ts';
-import { serviceUnit } from '../setup/local-service.ts';
-import { Programs } from '../setup/programs.ts';
 import { ADMIN_TOKEN_PATH, savedSecretIn } from '../setup/server/admin.ts';
-import { isThisService } from '../setup/server/endpoint.ts';
-import { environmentOf, serviceConfigOf } from '../setup/service-data.ts';
 import { replaceLoginToken } from './login.ts';
 import { targetOf } from './target.ts';
 
@@ -58,7 +54,8 @@ async function secretFilesOf({ input, env }: Context): Promise<SecretFile[]> {
   const admin = readableAdminSecret();
   if (admin !== undefined && [token, login?.token].includes(admin)) {
     // A trial restore accepts the same secret, and its rotation must not replace the secret of the real service.
-    const isOwn = await isOwnService(server, env);
+    const { isLocalService } = await import('../setup/local-service.ts');
+    const isOwn = await isLocalService(server, env);
     const save = (secret: string) => {
       if (!isOwn) throw new Error(`${server} is not the service on this machine`);
       writeSetupFile(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600);
@@ -67,15 +64,6 @@ async function secretFilesOf({ input, env }: Context): Promise<SecretFile[]> {
     files.push({ path: ADMIN_TOKEN_PATH, secret: admin, save, advice });
   }
   return files;
-}
-
-async function isOwnService(server: string, env: NodeJS.ProcessEnv): Promise<boolean> {
-  try {
-    const unit = serviceUnit(new Programs(env));
-    return await isThisService(server, serviceConfigOf(unit, environmentOf(unit)).port);
-  } catch {
-    return false; // the unit's settings are invalid
-  }
 }
 
 function readableAdminSecret(): string | undefined {

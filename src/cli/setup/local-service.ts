@@ -6,7 +6,7 @@ import { packageVersion } from '../../base/process/version.ts';
 import { flagError } from '../parse/input.ts';
 import { readTextIfExists, removeSteps, rewriteFile } from './files.ts';
 import { isHandStartedIppool, listenerOn, loopbackPortOf } from './listener.ts';
-import type { Programs } from './programs.ts';
+import { Programs } from './programs.ts';
 import { readRecord, recordSteps } from './record.ts';
 import { isThisService } from './server/endpoint.ts';
 import { allowingEmptyStart, requireServerData } from './server/lost-data.ts';
@@ -26,6 +26,16 @@ const STATE_FOLDER = '/var/lib/private/ippool';
 
 export function serviceUnit(programs: Programs): SystemdUnit {
   return new SystemdUnit('ippool.service', SERVICE_UNIT, programs);
+}
+
+/** Whether a URL leads to the service that this host's unit runs. */
+export async function isLocalService(server: string, env: NodeJS.ProcessEnv): Promise<boolean> {
+  try {
+    const unit = serviceUnit(new Programs(env));
+    return await isThisService(server, serviceConfigOf(unit, environmentOf(unit)).port);
+  } catch {
+    return false; // the unit's settings are invalid
+  }
 }
 
 /** Whether setup has started the service. For a setup.json without a version, only the header of the unit file shows that. */
