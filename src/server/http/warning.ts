@@ -1,6 +1,5 @@
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Context, Middleware } from 'koa';
-import type { HttpLog } from './error-handler.ts';
 
 /** nginx turns a response with longer headers into a 502, although the change has been made. */
 const MAX_HEAD_BYTES = 4096;
@@ -14,7 +13,7 @@ export function addWarnings(ctx: Context, ...texts: readonly string[]): void {
 }
 
 /** Creates the middleware that moves the warnings to the log if a response has no room for them. */
-export function fitWarnings(log: HttpLog): Middleware {
+export function fitWarnings(log: { warn(facts: object, message: string): void }): Middleware {
   return async (ctx, next) => {
     await next();
     const { res } = ctx;

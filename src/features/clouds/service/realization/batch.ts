@@ -10,7 +10,7 @@ import { PoolError } from '../../../../base/errors.ts';
 import type { ProviderWriter } from '../../provider/writer.ts';
 import type { ActionToPropose } from '../proposals/proposals.ts';
 import type { Scope } from '../../../../core/engine/scope/scope.ts';
-import { Destinations, missing } from './destinations.ts';
+import { Destinations, missingChoice } from './destinations.ts';
 import type { RealizationOptions } from './options.ts';
 
 /** The drift, plan, or reason that led to a proposal. */
@@ -94,7 +94,10 @@ export class ProposalBatch {
     } catch (error) {
       const lacksParent = action.kind === 'create_subnet' && action.parent === undefined;
       if (!lacksParent || !(error instanceof PoolError) || error.details.field !== 'parent') throw error;
-      throw missing('provider_network', `no network of ${action.provider} in this VRF has room for ${action.cidr}`);
+      throw missingChoice(
+        'provider_network',
+        `no network of ${action.provider} in this VRF has room for ${action.cidr}`,
+      );
     }
   }
 

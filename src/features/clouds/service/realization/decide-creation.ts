@@ -13,7 +13,7 @@ import { networkStatusOf } from '../../../../core/pool/network/network-status.ts
 import { exclusionsOf, findLinkable, toRange } from '../drift/decide-link.ts';
 import { newUuid } from '../../../../core/engine/id.ts';
 import type { ProposalBatch } from './batch.ts';
-import { missing, type SubnetPlacement } from './destinations.ts';
+import { missingChoice, type SubnetPlacement } from './destinations.ts';
 import { type RealizationOptions, SELF } from './options.ts';
 
 /** How to realize a network. Unset fields are taken from the previous attempt, or inferred from the plan. */
@@ -90,7 +90,7 @@ function decideSubnet(
   request: RealizationSpec,
   known: StoredRealization | undefined,
 ): NetworkSpec {
-  if (request.provider === undefined) throw missing('provider', 'see ippool provider list');
+  if (request.provider === undefined) throw missingChoice('provider', 'see ippool provider list');
   const { id: block, cidrText, gatewayText, settings } = network;
   if (network.subnets) {
     throw invalid(

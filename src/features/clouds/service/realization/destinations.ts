@@ -82,7 +82,7 @@ export class Destinations {
   #only(locations: readonly Location[]): Location {
     for (const field of ['account', 'region'] as const) {
       const values = locations.map((location) => location[field]);
-      if (new Set(values).size > 1) throw missing(field, `${this.#provider} has ${named(values)}`);
+      if (new Set(values).size > 1) throw missingChoice(field, `${this.#provider} has ${named(values)}`);
     }
     return locations[0] as Location;
   }
@@ -118,7 +118,7 @@ export class Destinations {
     }
     if (found.length === 0) found = domains.filter((domain) => domain.vrf === network.vrf && hasRoom(domain, network));
     if (found.length <= 1) return found[0];
-    throw missing(
+    throw missingChoice(
       'provider_network',
       `${network.cidrText} fits in several networks: ${named(found.map(({ id }) => id))}`,
     );
@@ -145,6 +145,6 @@ function named(values: readonly string[]): string {
   return all.length === 0 ? 'none' : `${all.slice(0, MAX_NAMED).join(', ')}${all.length > MAX_NAMED ? ' …' : ''}`;
 }
 
-export function missing(field: string, text: string): PoolError {
+export function missingChoice(field: string, text: string): PoolError {
   return new PoolError('invalid_request', `${field} is missing: ${text}; specify one`, { field });
 }
