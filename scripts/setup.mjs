@@ -115,8 +115,8 @@ function compile() {
     return;
   }
   stage('compile', compiled, digest, [join('scripts', 'build.mjs')]);
-  if (flag === '--prepare' && has('typescript')) {
-    const tsc = [join('node_modules', 'typescript', 'bin', 'tsc'), '-p', 'tsconfig.build.json'];
+  if (flag === '--prepare' && has('typescript-7')) {
+    const tsc = [join('node_modules', 'typescript-7', 'bin', 'tsc'), '-p', 'tsconfig.build.json'];
     stage('declare types', join(root, 'dist', '.typed'), digest, tsc);
   }
 }

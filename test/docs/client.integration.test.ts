@@ -83,7 +83,7 @@ function makeHost(t: TestContext, url: string) {
   const folder = makeProject(t, { 'vmm.ts': VMM, 'tasks.ts': TASKS });
   symlinkSync(ROOT, join(folder, 'node_modules/ippool'));
   const options = { cwd: ROOT, env: { ...process.env, IPPOOL_URL: url } };
-  const main = (...args: string[]) => node(['--import', 'tsx', join(folder, 'main.ts'), ...args], options);
+  const main = (...args: string[]) => node([join(folder, 'main.ts'), ...args], options);
   return { folder, options, main };
 }
 
@@ -96,7 +96,7 @@ async function node(args: readonly string[], options: object) {
 describe(PAGE, () => {
   it("the client guide's orchestrator, and an import of ippool, compile without skipLibCheck", async (t) => {
     const folder = makeProject(t);
-    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+    const tsc = join(ROOT, 'node_modules/typescript-7/bin/tsc');
     const installed = join(folder, 'node_modules/ippool');
     await node([tsc, '-p', 'tsconfig.build.json', '--outDir', join(installed, 'dist')], { cwd: ROOT });
     cpSync(join(ROOT, 'package.json'), join(installed, 'package.json'));
@@ -105,7 +105,7 @@ describe(PAGE, () => {
     }
     writeFileSync(join(folder, 'library.ts'), "export { open } from 'ippool';");
     const flags = '--noEmit --strict --module nodenext --allowImportingTsExtensions --types node'.split(' ');
-    await node([join(ROOT, 'node_modules/typescript-7/bin/tsc'), ...flags, 'main.ts', 'library.ts'], { cwd: folder });
+    await node([tsc, ...flags, 'main.ts', 'library.ts'], { cwd: folder });
   });
 
   it("with 50 VMs in parallel and kill -9 of either side, the guide's orchestrator shares no address, and its clean-up leaves none", async (t) => {
@@ -113,7 +113,7 @@ describe(PAGE, () => {
     const { folder, options } = makeHost(t, `http://127.0.0.1:${port}`);
     const vms = join(folder, 'vms');
     const serve = () => startServer({ port, args: ['--data', join(folder, 'data'), '--network', NETWORK] });
-    const main = ['--import', 'tsx', join(folder, 'tasks.ts')];
+    const main = [join(folder, 'tasks.ts')];
     let server = await serve();
     const restart = async () => {
       server.child.kill('SIGKILL');
