@@ -281,6 +281,20 @@ describe('hosts without an agent', () => {
     assert.equal((await boot('hook2')).ip, ip);
   });
 
+  it('cannot be deleted, and hold up their networks after a loss, if plain requests use them after their retirement', async (t) => {
+    const { app, admin, allocate, offer, run, lose } = await start(t);
+    await run('host retire hook1 --force');
+    app.pass(1000);
+    await admin.ip.allocate({ vm_id: '100', network: 'web', host: 'hook1' });
+    await assert.rejects(admin.hosts.remove('hook1'), { code: 'host_alive' });
+
+    lose();
+    await offer('hook2');
+    await assert.rejects(allocate('new'), PENDING);
+    await run('resume');
+    await allocate('new');
+  });
+
   it('give up their VMs without --force once they are retired, and can then be deleted', async (t) => {
     const { admin, offer, run } = await start(t);
     const listed = async () =>

@@ -1,4 +1,5 @@
 import { DAY_MS } from '../../base/time-units.ts';
+import type { Allocation } from '../pool/allocation/allocation.ts';
 import {
   type LossNoticed,
   type GuestProgram,
@@ -119,6 +120,11 @@ export class Roster {
   /** When a host was retired, in milliseconds since 1970. */
   retiredAt(name: string): number | undefined {
     return this.#retired.get(name)?.at;
+  }
+
+  /** Whether a retired host has got or started an address since its retirement. Plain requests do that without bringing it back. */
+  isUsedSinceRetirement(name: string, { allocated_at, attributes }: Allocation): boolean {
+    return Math.max(allocated_at, attributes.running_since ?? 0) > (this.retiredAt(name) ?? Infinity);
   }
 
   /** When the last loss that affects a realm was noticed, in milliseconds since 1970. */

@@ -150,6 +150,8 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
       found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
     } else if (!isServed || isStartedByScript({ network, allocation })) {
       add(host, guestProgramOf(attributes));
+      // A retired host is never awaited, although plain requests may have used it since.
+      found.unofferedVm ||= roster.isUsedSinceRetirement(host, allocation) && roster.ofHost(host).length === 0;
     }
   }
 

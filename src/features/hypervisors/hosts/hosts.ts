@@ -16,7 +16,7 @@ import { requireWholeSite, type Scope } from '../../../core/engine/scope/scope.t
 import { recentlyHeardError, requireAccess, requireHost, requireRegistered } from './access.ts';
 import { boundNetworksOf, guardedNetworksOf, resolveBinding, type ResolvedBinding } from './bindings.ts';
 import type { GuardedRanges } from './filter/guarded-ranges.ts';
-import { isOff } from '../vms/placement.ts';
+import { isOff, livingHostsOf } from '../vms/placement.ts';
 import { HoldTransfers } from './hold-transfers.ts';
 import { type CallingAgent, decideReplacement, recordingConflicts, refuseOtherMachine } from './identity.ts';
 import { decideAgentForHook } from './lost-agents.ts';
@@ -190,10 +190,11 @@ export class Hosts {
    * @throws PoolError `host_alive`
    */
   async remove(scope: Scope, name: string): Promise<void> {
-    const { hosts, changes, transactions, visibility } = this.#options;
+    const { pool, hosts, changes, transactions, visibility } = this.#options;
     requireWholeSite(scope, 'hosts');
+    const isInUse = () => pool.ofHost(name).some((each) => livingHostsOf(this.#options, each).includes(name));
     const decide = async (origin: Origin) => {
-      if (!isOff(this.#options, name)) {
+      if (!isOff(this.#options, name) || isInUse()) {
         const text = `Host ${name} may still run guests: shut it down, and declare it dead first (ippool host declare-dead)`;
         throw new PoolError('host_alive', text, { host: name });
       }

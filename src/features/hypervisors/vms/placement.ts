@@ -67,12 +67,9 @@ export function isOff({ hosts, roster }: KnownHosts, name: string): boolean {
  */
 export function livingHostsOf(known: KnownHosts, { network, allocation }: LocatedAllocation): string[] {
   const { hosts, roster, realms } = known;
-  const { allocated_at, attributes } = allocation;
-  const usedAt = Math.max(allocated_at, attributes.running_since ?? 0);
-
-  return placedOn(attributes).filter((name) => {
+  return placedOn(allocation.attributes).filter((name) => {
     if (hosts.all.has(name)) return !hosts.isDead(name);
-    if (usedAt > (roster.retiredAt(name) ?? -Infinity)) return true;
+    if (!roster.isRetired(name) || roster.isUsedSinceRetirement(name, allocation)) return true;
     return roster.ofHost(name).some(({ realm }) => realm === tenantRealm(realms.tenantOf(network)));
   });
 }
