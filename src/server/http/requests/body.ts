@@ -54,9 +54,10 @@ export function strayReader(): (ctx: Context) => Promise<object> {
   return async (ctx) => {
     try {
       const text = await readText(ctx);
-      if (/^[\w.-]+=/.test(text)) return Object.fromEntries(new URLSearchParams(text));
-      // Some clients send a placeholder, such as `null`.
-      return /[[{:=]/.test(text) ? await parsedBody(Buffer.from(text)) : {};
+      // Some clients send a placeholder.
+      if (/^(?:null|undefined|None|""|'')?$/.test(text.trim())) return {};
+      if (/^[\w.-]+(?:[=&]|$)/.test(text)) return Object.fromEntries(new URLSearchParams(text));
+      return await parsedBody(Buffer.from(text));
     } catch (cause) {
       if (ctx.method === 'GET' || ctx.method === 'HEAD') return {};
       const text = 'The body cannot be read, and this call takes none: remove it, and write any parameters in the URL';

@@ -116,9 +116,16 @@ describe('an unknown name', () => {
     const { api, pool } = await start();
     await api.post(ALLOCATE).send({ vm_id: 'a', host: 'hv1' }).expect(201);
     const release = (body: string) => api.delete('/api/v1/ip/release/a').type('json').send(body);
-    for (const body of ['{"host":"hv2",}', '{host:hv2}', ' host=hv2', `{"host":"hv2"}${' '.repeat(65_536)}`]) {
+    for (const body of [
+      '{"host":"hv2",}',
+      '{host:hv2}',
+      ' host=hv2',
+      '%7B%7D',
+      `{"host":"hv2"}${' '.repeat(65_536)}`,
+    ]) {
       assertError(await release(body), 400, 'invalid_request', 'body');
     }
+    await release('dry_run').expect(400);
     assertError(await api.delete('/api/v1/ip/release/a').field('host', 'hv2'), 400, 'invalid_request', 'body');
     assert.equal(pool.network('default').count, 1);
 
