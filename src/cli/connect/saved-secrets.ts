@@ -57,7 +57,12 @@ async function secretFilesOf({ input, env }: Context): Promise<SecretFile[]> {
     const { isLocalService } = await import('../setup/local-service.ts');
     const isOwn = await isLocalService(server, env);
     const save = (secret: string) => {
-      if (!isOwn) throw new Error(`${server} is not the service on this machine`);
+      if (!isOwn) {
+        throw new Error(
+          `${server} is not this machine's service. If it is a proxy for it, or another node of its cluster, write the new secret ` +
+            'into that file. If it is a copy, such as a trial restore, leave the file alone',
+        );
+      }
       writeSetupFile(ADMIN_TOKEN_PATH, `${secret}\n`, 0o600);
     };
     const advice = 'Copy that file again, with a new backup, to where you keep your copies.';

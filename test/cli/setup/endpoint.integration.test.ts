@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { answersAt, serviceEndpointOf } from '../../../src/cli/setup/server/endpoint.ts';
+import { answersAt, isThisService, serviceEndpointOf } from '../../../src/cli/setup/server/endpoint.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import { makeChain } from '../../support/programs/certificates.ts';
 import { startService } from '../in-process.ts';
@@ -27,5 +27,13 @@ describe('setup server with a certificate from an intermediate CA', () => {
     assert.ok(await answersAt(await endpointWith(intermediate + root)));
     appendFileSync(files.cert, intermediate);
     assert.equal((await endpointWith(root)).ca(), root);
+  });
+});
+
+describe("the URL of this machine's service", () => {
+  it("a URL without a port leads to a service on its scheme's default port", async () => {
+    assert.equal(await isThisService('https://127.0.0.1', 443), true);
+    assert.equal(await isThisService('http://127.0.0.1', 80), true);
+    assert.equal(await isThisService('http://127.0.0.1', 443), false);
   });
 });

@@ -65,7 +65,11 @@ export async function answersAt({ url, ca }: ServiceEndpoint): Promise<boolean> 
 
 /** Whether a URL leads to this port of this machine. */
 export async function isThisService(url: string, port: number): Promise<boolean> {
-  return URL.parse(url)?.port === String(port) && leadsHere(urlHostnameOf(url));
+  const parsed = URL.parse(url);
+  if (!parsed) return false;
+
+  const defaultPort = parsed.protocol === 'https:' ? 443 : 80;
+  return Number(parsed.port || defaultPort) === port && leadsHere(urlHostnameOf(url));
 }
 
 export function urlHostnameOf(url: string): string {
