@@ -143,9 +143,10 @@ const MOVES: readonly Situation[] = [
     title: 'a VM still runs on its former host',
     advice: ['features/hypervisors/why/conflicts.ts: vm move'],
     make: async (site) => {
-      const { hv1, run } = site;
+      const { app, hv1, run } = site;
       await hv1.boot();
       await run('vm move vm1 --to hv2 --force');
+      app.pass(10_000);
       await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
       return why(site);
     },

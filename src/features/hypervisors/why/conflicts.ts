@@ -11,7 +11,6 @@ import { HOUR_MS } from '../../../base/time-units.ts';
 import { command } from '../../../core/engine/wording/remedy.ts';
 import { isLimited, seesHosts } from '../../../core/engine/scope/scope.ts';
 import { describeVm, vmWithMac } from '../../../core/engine/wording/vm-words.ts';
-import { heldAt } from '../holds/held-addresses.ts';
 import { isLeftToRouter } from '../holds/idle-addresses.ts';
 import { findWrongLease } from '../hosts/other-leases.ts';
 import {
@@ -30,6 +29,8 @@ import type { Sources, WhySubject } from './subject.ts';
 const RECENT_MS = 2 * HOUR_MS;
 /** The time allowed for the next report of a conflict, in milliseconds. While a conflict lasts, an agent reports it at least every 90 s. */
 const REPORT_MS = 95_000;
+/** The target of a migration may report the arrival before the source reports the stop. The source has this many milliseconds for that. */
+const STOP_REPORT_MS = 10_000;
 
 /** What agents have seen on their segments. */
 export interface SeenDevices {
@@ -193,16 +194,18 @@ export function withAcceptance({ sightings }: SeenSources, subject: WhySubject, 
 
 /** Finds a second guest of the VM that still runs on a former host, as can happen after a forced start. */
 export function secondGuestLink({ hosts, statuses }: Sources, subject: WhySubject): LinkFinding | undefined {
-  const { scope, vm, network, allocation, host } = subject;
+  const { scope, vm, now, network, allocation, host } = subject;
   if (host === undefined || vm.migratingTo !== undefined) return undefined;
-  const hold = heldAt(network, allocation.offset);
+
+  const hold = network.reservationIndex.holdAt(allocation.offset);
+  const isOverdue = hold !== undefined && now - hold.created_at >= STOP_REPORT_MS;
   const id = foldVm(guestIdOf(allocation));
   for (const [name, other] of hosts.all) {
     if (name === host || !hosts.serves(name, network.id)) continue;
     const { kept = [] } = other.report;
     // A host that was declared dead has lost its holds. Its agent reports a problem instead; see features/hypervisors/agent/reconciler.ts.
     const isRunning =
-      kept.some((each) => each.id === hold?.id && each.by === 'running') ||
+      (isOverdue && kept.some((each) => each.id === hold.id && each.by === 'running')) ||
       hostProblemsOf(other.report).some(({ kind, vm_id }) => kind === 'second_guest' && vm_id === id);
     if (!isRunning || statuses.statusOf(scope, other, false).status !== 'online') continue;
     const move = command('vm move', vm.id, '--to', name, '--force', '--from', host);

@@ -169,3 +169,17 @@ describe('a VM that was forced away from a silent host, and then deleted', () =>
     await assert.rejects(hv2.declare(1), { code: 'host_mismatch' });
   });
 });
+
+describe('a VM that has just migrated', () => {
+  it('is not said to run twice while its former host has yet to report the stop', async (t) => {
+    const { app, admin, hv1, hv2, epoch } = await startRunning(t);
+    const hostLink = async () => (await admin.vms.why('vm1')).links.find(({ link }) => link === 'host')?.status;
+    await hv2.declare(1, { reason: 'migrate' }, epoch);
+    await hv2.client.hosts.updateVm('hv2', 'vm1', { migration: 'completed' }, { epoch: (await hv2.get(1)).epoch });
+    await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'running' })) });
+    assert.equal(await hostLink(), 'ok');
+
+    app.pass(10_000);
+    assert.equal(await hostLink(), 'broken');
+  });
+});

@@ -11,7 +11,7 @@ import { uuidOf } from './xml.ts';
 describe('a VM that was started by force while it runs on another host', () => {
   for (const isDeclaredDead of [true, false]) {
     it(`ippool why reports that a force-started VM runs on two hosts, until one copy stops (the original host is ${isDeclaredDead ? 'declared dead' : 'alive'})`, async (t) => {
-      const { url, admin, tokenOf } = await startLan(t);
+      const { app, url, admin, tokenOf } = await startLan(t);
       const hostOf = async (name: string) => new LibvirtHost(t, name, url, await tokenOf(name)).startAgent();
       const hv1 = await hostOf('hv1');
       const hv2 = await hostOf('hv2');
@@ -20,6 +20,7 @@ describe('a VM that was started by force while it runs on another host', () => {
       await hv1.hook('force', uuidOf(1));
       await hv1.start(1);
       if (isDeclaredDead) await admin.hosts.declareDead('hv2', { force: true });
+      app.pass(10_000);
       await hv2.startAgent();
       const hostLink = async () => (await admin.vms.why(uuidOf(1))).links.find(({ link }) => link === 'host');
       await eventually(async () =>
