@@ -7,7 +7,7 @@ import { costOf, limitOf, readCosts, saveCosts, totalOf } from './costs.ts';
 import { filesOf, TIERS } from './tiers.ts';
 
 /** With more, `.ci/run` cannot reach every file on two cores. */
-const MAX_CPU_MINUTES = 136.6;
+const MAX_CPU_MINUTES = 117;
 
 describe('the costs of the test files', () => {
   it("the test runner's table of recorded durations (costs.json) lists only test files that exist", () => {
