@@ -29,6 +29,7 @@ export async function prepare(daemon: Daemon, domain: Domain, qemu: Qemu): Promi
 /** Lets a guest run in a prepared process. Save files of earlier guests are never used again; see ../exceptions.ts. */
 export function occupy(domain: Domain, guest: Guest): void {
   Object.assign(domain.qemu!, { phase: 'running', nics: guest.nics, guest });
+  domain.announcedAt = -Infinity;
   domain.file = undefined;
   domain.wasSaved = false;
 }

@@ -60,6 +60,7 @@ export async function migrate(stage: Stage, migration: Migration, failsAt?: (typ
 export async function migrateOffline({ source, target, undefinesSource }: Migration): Promise<string> {
   const nics = source.domain.persistent!;
   await target.daemon.hook(target.domain, 'migrate', domainXml(source.domain.vm, nics));
+  target.domain.announcedAt = target.daemon.now;
   await target.daemon.work(100);
   define(target.daemon, target.domain, nics);
   await source.daemon.work(100);

@@ -83,10 +83,19 @@ function isDisputed({ domain: { vm } }: Start, { service: { ledger } }: Site): b
 /** Every snapshot counts, because a hook cannot tell a revert from another start. */
 function hasOutdatedImage(start: Start, site: Site, past: Past): boolean {
   if (start.image && past.ranUnserved(start)) return true;
+  if (isUntraceableFile(start, site, past)) return true;
   const images = [start.image ?? [], start.domain.snapshots].flat();
   return images.some(({ guest, offered }) =>
     [...guest.addresses, ...offered].some((ip) => !isKeptFor(site, start, ip)),
   );
+}
+
+/** Only the history can tell which addresses a forgotten save file may have, but it lacks one of them, or shows one that the VM has lost. */
+function isUntraceableFile(start: Start, site: Site, past: Past): boolean {
+  const { image, domain } = start;
+  if (!image || image !== domain.file || !past.isFileForgotten(start)) return false;
+  const had = [domain.vm.uuid, enteredIdOf(domain.vm)].flatMap((id) => site.service.addressesInHistoryOf(id));
+  return image.guest.addresses.some((ip) => !had.includes(ip)) || had.some((ip) => !isKeptFor(site, start, ip));
 }
 
 /** The VM was imported although it has addresses under its UUID, or for another host, which serves it under the imported ID. */

@@ -1,7 +1,7 @@
 import { entryAt } from '../guest.ts';
 import type { AgentRun } from '../host/agent-run.ts';
 import type { Cache } from '../host/cache.ts';
-import type { Domain } from '../libvirt/domain.ts';
+import type { Domain, Image } from '../libvirt/domain.ts';
 import { enteredIdOf, type Nic, type Vm } from '../profile.ts';
 import type { Ledger } from '../service/ledger.ts';
 import type { Site, Spot } from '../site.ts';
@@ -27,6 +27,8 @@ export class Past {
   readonly #ranAt = new Map<Domain, number>();
   readonly #admissions = new Map<Domain, Admission>();
   readonly #unserved = new Set<Domain>();
+  /** The cache that the host had when each save file was written. */
+  readonly #fileCaches = new WeakMap<Image, Cache>();
   #ledger: Ledger;
 
   constructor(site: Site) {
@@ -60,6 +62,12 @@ export class Past {
     return this.#unserved.has(domain);
   }
 
+  /** Whether a host has lost its cache since a domain's save file was written, and libvirt no longer lists the guest as saved. */
+  isFileForgotten({ machine, domain: { file, persistent, reason } }: Spot): boolean {
+    const isListedAsSaved = persistent !== undefined && reason === 'saved';
+    return file !== undefined && this.#fileCaches.get(file) !== machine.cache && !isListedAsSaved;
+  }
+
   /** Call it after a start during which the service could decide. */
   admitted({ machine, domain }: Spot, nics: readonly Nic[]): void {
     const grants = this.#ledger.grantsOf(domain.vm.uuid);
@@ -83,13 +91,14 @@ export class Past {
       if (spot.domain.qemu) this.#ranAt.set(spot.domain, stage.time.now);
       this.#noteHost(spot);
       this.#noteUnserved(spot);
+      if (spot.domain.file) this.#fileCaches.getOrInsert(spot.domain.file, spot.machine.cache);
       this.#reviewAdmission(spot);
     }
   }
 
   #noteHost({ machine: { host }, domain: { vm, qemu, announcedAt } }: Spot): void {
     const { now } = this.#site.stage.time;
-    // No hook tells the target that a migration has failed before `prepare`.
+    // No hook tells the target that a migration has failed before `prepare`, or that it was an offline migration.
     const isExpected = now < announcedAt + ANNOUNCEMENT_MS;
     const grants = [vm.uuid, enteredIdOf(vm)].flatMap((id) => this.#ledger.grantsOf(id));
     if (!qemu && !isExpected && !grants.some((grant) => grant.host === host || grant.migratingTo === host)) return;

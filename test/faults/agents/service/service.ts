@@ -137,6 +137,13 @@ export class Service {
     for (const reset of [...(run?.connections ?? [])]) reset();
   }
 
+  /** The addresses whose allocation to a VM is in the history. A restore loses the history since its backup. */
+  addressesInHistoryOf(vmId: string): string[] {
+    return this.#history.flatMap(({ type, vm_id, ip }) =>
+      type === 'ip_allocated' && vm_id === vmId ? (ip ?? []) : [],
+    );
+  }
+
   /** While the service is down, this copies what it has stored. */
   backUp(): Backup {
     const state = this.run ? [...this.run.reducers.snapshot().events] : this.ledger.snapshot();

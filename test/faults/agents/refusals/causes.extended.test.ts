@@ -1,0 +1,111 @@
+// Fixed scenes with rare refusals that the manual documents. The judge must find their causes. All times are virtual.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Checks } from '../checks.ts';
+import { CATCH_UP_MS } from '../contact.ts';
+import * as lifecycle from '../libvirt/lifecycle.ts';
+import { type End, migrateOffline } from '../libvirt/migration.ts';
+import { enteredIdOf } from '../profile.ts';
+import { runGuests } from '../run.ts';
+import { Site, type Spot } from '../site.ts';
+import { restore } from '../steps/faults.ts';
+import type { Action } from '../steps/step.ts';
+import { launch, resume, virsh } from '../steps/users.ts';
+import { assertSeedsPass } from '../suite.ts';
+
+interface Scene {
+  readonly site: Site;
+  /** The same VM on two hosts. Only the first defines it, and it has never started. */
+  readonly home: Spot;
+  readonly away: Spot;
+  /** Runs an action, and lets the agents catch up. @returns its outcome */
+  readonly act: (action: Action) => Promise<string>;
+}
+
+function play(script: (scene: Scene) => Promise<void>): Promise<unknown> {
+  return assertSeedsPass(1, 1, async (stage, routes) => {
+    const site = new Site(stage, routes);
+    const { profile } = site;
+    const vm = profile.vms[0]!;
+    profile.ttl = undefined;
+    Object.assign(vm, { isStatic: false, isTransient: false, nics: vm.nics.slice(0, 1) });
+    await stage.wait(1);
+    await site.open();
+    for (const each of profile.vms) await site.admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+    stage.spawn(runGuests(site, new Checks(site)));
+
+    const [home, away] = site.spots.filter(({ domain }) => domain.vm === vm);
+    assert.ok(home && away);
+    home.domain.persistent = vm.nics;
+    away.domain.persistent = undefined;
+    await stage.wait(CATCH_UP_MS);
+    site.backup = site.service.backUp();
+
+    const act = async ({ run }: Action): Promise<string> => {
+      const outcome = String(await run());
+      await stage.wait(CATCH_UP_MS);
+      return outcome;
+    };
+    await script({ site, home, away, act });
+  });
+}
+
+describe('a start after an offline migration', () => {
+  const endOf = ({ machine, domain }: Spot): End => ({ daemon: machine.libvirt.daemon!, domain });
+
+  it('a VM that is released after an offline migration starts on the source once the target has stopped expecting it', () =>
+    play(async ({ site, home, away, act }) => {
+      await migrateOffline({ source: endOf(home), target: endOf(away), isPersistent: true, undefinesSource: false });
+      await site.admin.vms.delete(home.domain.vm.uuid);
+      await site.stage.wait(20_000);
+
+      assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* belong to host/);
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    }));
+});
+
+describe('a save file that neither libvirt nor the agent remembers', () => {
+  async function saveAndForget({ site, home, act }: Scene): Promise<void> {
+    const { machine, domain } = home;
+    assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    await act(virsh(home, (daemon) => lifecycle.takeSnapshot(daemon, domain, 's1', '1')));
+    assert.equal(await act(virsh(home, (daemon) => lifecycle.save(daemon, domain, 'file'))), 'done');
+
+    machine.powerOff();
+    machine.loseCache();
+    site.exceptions.cacheLost(machine);
+    machine.boot();
+    await site.stage.wait(CATCH_UP_MS);
+  }
+
+  const resumeFile = ({ site, home, act }: Scene): Promise<string> => act(resume(site, home, home.domain.file!)!);
+
+  it('a forgotten save file resumes if the history shows that the VM has kept its only address', () =>
+    play(async (scene) => {
+      await saveAndForget(scene);
+      assert.equal(await resumeFile(scene), 'done');
+    }));
+
+  it('a forgotten save file is refused if a restored backup lacks the history of its address', () =>
+    play(async (scene) => {
+      await saveAndForget(scene);
+      // The snapshot keeps the address held, so the agent brings back only a hold, and no allocation.
+      await scene.site.admin.vms.delete(scene.home.domain.vm.uuid);
+      await scene.site.stage.wait(CATCH_UP_MS);
+      await scene.act(restore(scene.site));
+      assert.match(await resumeFile(scene), /^refused: .* cannot tell which one that was/);
+    }));
+
+  it('a forgotten save file is refused if the VM had another address before the save', () =>
+    play(async (scene) => {
+      const { site, home, act } = scene;
+      await act(launch(site, home, lifecycle.start));
+      await act(virsh(home, lifecycle.stop));
+      const [first] = site.service.ledger.grantsOf(home.domain.vm.uuid);
+      await site.admin.vms.replaceAddresses(home.domain.vm.uuid, { ips: [first!.ip.replace(/\d+$/, '9')] });
+      await site.stage.wait(CATCH_UP_MS);
+
+      await saveAndForget(scene);
+      assert.match(await resumeFile(scene), /^refused: .* cannot tell which one that was/);
+    }));
+});
