@@ -17,6 +17,8 @@ export class Contact {
   readonly #caughtUpAt = new Map<Machine, number>();
   /** When the disk of each machine was last full. */
   readonly #fullAt = new Map<Machine, number>();
+  /** When each machine was last a stranger. */
+  readonly #strangeAt = new Map<Machine, number>();
   /** The hardware that an operator has accepted on each machine, until the service accepts it too. */
   readonly #vouched = new Map<Machine, readonly string[]>();
   /** The hardware of which the agent on each machine knows that the service has accepted it. */
@@ -33,6 +35,12 @@ export class Contact {
   /** Whether the service has other hardware on record for the machine's host. */
   isStranger({ host, marks }: Machine): boolean {
     return this.#site.service.ledger.marksOf(host)?.some((mark) => !marks.includes(mark)) ?? false;
+  }
+
+  /** Whether an agent cannot ask the service, and may not have heard yet that its machine is no longer a stranger. */
+  mayHaveMissedAcceptance(machine: Machine): boolean {
+    const strangeAt = this.#strangeAt.get(machine);
+    return strangeAt !== undefined && this.isOnItsOwn(machine) && !this.hasCaughtUp(machine, strangeAt);
   }
 
   /** Call it after `ippool force --new-hardware`. */
@@ -70,6 +78,7 @@ export class Contact {
     for (const machine of this.#site.machines) {
       const { link, libvirt, run } = machine;
       if (machine.cache.isFull) this.#fullAt.set(machine, now);
+      if (this.isStranger(machine)) this.#strangeAt.set(machine, now);
       if (!this.isStranger(machine)) this.#vouched.delete(machine);
       else if (!this.#isAwaited(machine)) this.#accepted.delete(machine);
       if (!link.isWorking) this.#cutOffAt.set(machine, now);

@@ -21,7 +21,7 @@ export const CAUSES: Readonly<Record<string, Cause>> = {
   'the VM runs on another host': runsElsewhere,
   'the agent is down': ({ machine }) => !machine.run?.routes || machine.run.isDeaf,
   'the machine may be a clone': ({ machine }, { contact }) =>
-    contact.isStranger(machine) && !contact.isVouchedFor(machine),
+    (contact.isStranger(machine) || contact.mayHaveMissedAcceptance(machine)) && !contact.isVouchedFor(machine),
   'the VM belongs to another host': (start, site, past) => belongsElsewhere(start.domain.vm.uuid, start, site, past),
   'the service is needed and unavailable': (start, { contact }, past) =>
     contact.isOnItsOwn(start.machine) && !past.isKnown(start, start.nics),
