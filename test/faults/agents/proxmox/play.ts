@@ -66,6 +66,7 @@ async function heal(cluster: Cluster): Promise<void> {
   const { stage, service, admin, nodes, vms, history } = cluster;
   await stage.wait(2 * STEADY_MS);
   for (const { link } of nodes) link.deliverStuck();
+  const wasRestoring = service.ledger.awaited.length + service.ledger.disputes.length > 0;
   for (const { name, isGone } of nodes) if (isGone) await admin.hosts.declareDead(name, { force: true });
   await stage.wait(1000);
   if (!(await stage.until(() => endRestore(cluster), 4 * STEADY_MS, 5000))) {
@@ -75,7 +76,9 @@ async function heal(cluster: Cluster): Promise<void> {
     vm.ip = vm.run = undefined;
     cluster.move(vm, stage.random.pick(nodes.filter(({ isOn }) => isOn)));
   }
-  await stage.wait(5000);
+  // A node pauses before it repeats a request that a restore has refused. The former node keeps a guest's holds until then, and a guest
+  // that starts earlier rightly inherits them.
+  await stage.wait(5000 + (wasRestoring ? STEADY_MS : 0));
   for (const vm of vms) {
     stage.spawn(cluster.start(vm));
     if (!(await stage.until(() => vm.ip !== undefined, STEADY_MS))) {
