@@ -57,7 +57,7 @@ import { Transactions, type TransactionsOptions } from '../core/engine/commit/tr
 import { THRESHOLDS, type Thresholds } from '../core/engine/thresholds.ts';
 import { Policies, type PoliciesOptions } from './policies.ts';
 import type { LocalDhcp } from '../features/hypervisors/holds/dhcp-servers.ts';
-import { avoidingDisputes } from '../features/hypervisors/holds/disputed-addresses.ts';
+import { avoidingDisputes, refuseDisputedRepetition } from '../features/hypervisors/holds/disputed-addresses.ts';
 import { avoidingStatic } from '../features/hypervisors/holds/static-addresses.ts';
 import { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { Gate, type GateOptions } from '../core/engine/commit/gate.ts';
@@ -74,6 +74,7 @@ import { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListLog } from '../core/host-lists/list.ts';
 import { ListMemory } from '../core/host-lists/memory.ts';
 import type { SiteDevices } from '../core/pool/network/strangers.ts';
+import type { LocatedAllocation } from '../core/pool/allocation/located-allocation.ts';
 import { avoidingListed } from '../core/host-lists/withheld.ts';
 import { Roster } from '../core/roster/roster.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
@@ -301,7 +302,10 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   );
   const listMemory = new ListMemory(now, heapLimit);
   const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
-  const strangers = Object.assign(avoidingListed(knownToAgents, listMemory, hostWait), { site: options.siteDevices });
+  const strangers = Object.assign(avoidingListed(knownToAgents, listMemory, hostWait), {
+    site: options.siteDevices,
+    refuseRepetition: (located: LocatedAllocation) => refuseDisputedRepetition(hosts, located),
+  });
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,

@@ -89,6 +89,10 @@ export function decidePart(
   origin: Origin,
 ): Decision<AllocationResult> {
   refuseOtherHost(core, requested, origin.at);
+  const { network, request } = requested;
+  const allocation = network.byOwner(request.owner);
+  if (allocation && !request.isRepair) core.strangers.refuseRepetition?.({ network, allocation });
+
   const kept = requested.request.keepsExisting ? decideKept(core, requested, origin) : undefined;
   if (kept) return kept;
 

@@ -19,6 +19,7 @@
  *     passed to that host is lost.
  *   - A restore before a hold has followed its guest to another host, for example during a migration: that hold is lost.
  *   - A restore while a guest has a lease that its own agent knows nothing about: that address.
+ *   - A VM without an agent asks again for the address that a backup gives it, while the restore waits for a host: that address.
  *   - A NIC is plugged in without a hook, leases the address of another ID from another host, and that address is released before the
  *     guest's host has reported the NIC.
  *   - A guest has leased the address of another ID, which keeps it but loses its host.
@@ -148,6 +149,10 @@ export class Exceptions {
     const { service, stage } = this.#site;
     if (stage.time.now < (domain.qemu?.pluggedAt ?? -Infinity) + PASS_MS) return true;
     return this.#forgetful.has(machine) && service.ledger.awaited.length > 0;
+  }
+
+  repeatedDuringRestore(ip: string): void {
+    this.#excuse([ip], 'restore and repeated allocation');
   }
 
   cacheLost(machine: Machine): void {

@@ -156,7 +156,9 @@ function deleteSnapshot(_: Site, machine: Machine, [name, uuid]: string[]): Acti
   });
 }
 
-function stopUserOf({ guests }: Site, _: Machine, [ip]: string[]): Action | undefined {
+function stopUserOf({ guests, outsiders }: Site, _: Machine, [ip]: string[]): Action | undefined {
+  if (outsiders.has(ip!)) return { text: ip!, run: () => void outsiders.delete(ip!) };
+
   const spot = guests.find(({ guest }) => guest.addresses.includes(ip!));
   return spot && virsh(spot, lifecycle.stop);
 }

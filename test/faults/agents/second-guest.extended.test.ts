@@ -4,9 +4,12 @@ import { Checks } from './checks.ts';
 import { CATCH_UP_MS } from './contact.ts';
 import * as lifecycle from './libvirt/lifecycle.ts';
 import { enteredIdOf, UNBOUND } from './profile.ts';
+import { attendToHosts } from './remedies.ts';
 import { runGuests } from './run.ts';
 import { Site } from './site.ts';
 import { alarmsIn, falseAlarmsIn } from './status.ts';
+import { restore } from './steps/faults.ts';
+import { allocate } from './steps/operator.ts';
 import type { Action } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
 import { assertSeedsPass } from './suite.ts';
@@ -52,4 +55,44 @@ it('status rightly reports a second guest that has started on an unserved NIC, i
 
     await act(virsh(former!, lifecycle.stop));
     assert.deepEqual(await alarmsIn(site), []);
+  }));
+
+it('a VM without an agent gets the address of a guest from a backup only until the host has reported, and the remedies end the dispute', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const site = new Site(stage, routes);
+    const { profile, service, admin, outsiders } = site;
+    const vm = profile.vms[0]!;
+    profile.ttl = undefined;
+    Object.assign(vm, { isStatic: false, isTransient: false, nics: vm.nics.slice(0, 1) });
+    await stage.wait(1);
+    await site.open();
+    for (const each of profile.vms) await admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+    stage.spawn(runGuests(site, new Checks(site)));
+    const home = site.spots.find(({ domain }) => domain.vm === vm)!;
+    home.domain.persistent = vm.nics;
+    await stage.wait(CATCH_UP_MS);
+
+    const allocation = allocate(vm.nics[0]!.network.name, site);
+    await allocation.run();
+    const [ip, id] = [...outsiders][0]!;
+    site.backup = service.backUp();
+    await admin.vms.delete(id);
+    await launch(site, home, lifecycle.start).run();
+    await stage.wait(CATCH_UP_MS);
+    assert.deepEqual(home.domain.qemu?.guest?.addresses, [ip]);
+
+    home.machine.link.weather = 'refusing';
+    await restore(site).run();
+    assert.equal(await allocation.run(), 'done');
+    await stage.wait(CATCH_UP_MS);
+
+    home.machine.link.weather = 'fine';
+    await stage.until(() => service.ledger.awaited.length === 0, 60_000);
+    assert.match(String(await allocation.run()), /^agents_pending/);
+
+    // The operator stops the former owner, and then releases its address.
+    await attendToHosts(site);
+    await attendToHosts(site);
+    assert.ok(await stage.until(() => service.ledger.disputes.length === 0, 60_000));
+    assert.equal(service.ledger.grants.get(ip)?.vmId, vm.uuid);
   }));

@@ -2,6 +2,7 @@ import type { Span } from '../../../base/collections/span.ts';
 import type { Address } from '../../../base/net/address.ts';
 import { contains } from '../../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
+import type { LocatedAllocation } from '../allocation/located-allocation.ts';
 import type { Network } from './network.ts';
 import type { Pins } from './pins.ts';
 import { amongOffsets, skipping } from '../space/skipping.ts';
@@ -58,6 +59,8 @@ export interface Strangers {
    * @param network absent for one that is about to be added, which waits while any other does
    */
   refuseChoice?(network?: Network): void;
+  /** Throws `agents_pending` if an agent claims an address of this allocation for another VM, whose guest may be using it. */
+  refuseRepetition?(located: LocatedAllocation): void;
   /** No other member of this interface knows of these devices, not even `isEmpty`. */
   readonly site?: SiteDevices | undefined;
   /** The pinned addresses. `findSuspected` and `findWithheld` find them too. */

@@ -6,6 +6,7 @@
 import type { Span } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { parseAddress } from '../../../base/net/address.ts';
+import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { allocationAt, allocationOf } from '../../../core/pool/events/event-records.ts';
 import type { IpAdopted, IpAllocated } from '../../../core/pool/events/events.ts';
 import { isOfGuest } from '../../../core/pool/owner/link.ts';
@@ -102,6 +103,25 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
       hosts: [dispute.host],
     });
   }
+}
+
+/**
+ * A backup may give a disputed address to a VM that has released it since. If that VM asks for its address again, it is about to use it.
+ *
+ * @throws PoolError `agents_pending` if a host claims an address of the allocation for another VM
+ */
+export function refuseDisputedRepetition(hosts: HostTable, { network, allocation }: LocatedAllocation): void {
+  if (!hosts.hasDisputes) return;
+
+  const { offset: first, last, size } = allocation;
+  const subjects = size === 1n ? { addresses: [network.origin + first] } : undefined;
+  const dispute = within(hostDisputesIn(hosts, network, subjects), { first, last }).find(
+    ({ vm_id }) => !isOfGuest(allocation, vm_id) && !isSameVm(vm_id, allocation.vm_id),
+  );
+  if (!dispute) return;
+
+  const details = { ip: dispute.ip, network: network.id, vm_id: allocation.vm_id, hosts: [dispute.host] };
+  throw new PoolError('agents_pending', describeDispute(dispute), details);
 }
 
 /** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */

@@ -51,7 +51,10 @@ export class Attachments {
       nics: [{ ...nic, position: this.#positionOf(scope, vmId, nic.name) }],
       workload: key,
       marksOf: (current) => markAttached(attachment, current),
-      check: refuseFleeting,
+      check: (address) => {
+        refuseFleeting(address);
+        if (!address.created) this.#options.strangers.refuseRepetition?.(address);
+      },
     });
     this.#attaching.add(attachment);
     const { vm } = await this.#vmChanges

@@ -137,11 +137,14 @@ function addNamesake({ name, nics }: Vm, { admin, outsiders }: Site): Action {
   });
 }
 
-export function allocate(network: string, { stage, admin, outsiders }: Site, wanted?: string): Action {
+export function allocate(network: string, site: Site, wanted?: string): Action {
+  const { stage, admin, outsiders, service, exceptions } = site;
   const vm_id = `outsider${stage.between(1, 3)}`;
   return call(`${vm_id} in ${network}`, async () => {
     const request = wanted === undefined ? { nic: network } : { nic: 'wanted', ip: wanted };
+    const recorded = service.ledger.awaited.length > 0 ? service.ledger.grantsOf(vm_id) : [];
     const { ip } = await admin.allocations.create({ network, vm_id, hostname: vm_id, ...request });
+    if (recorded.some((grant) => grant.ip === ip)) exceptions.repeatedDuringRestore(ip);
     stage.note('step', `${vm_id} gets ${ip}`);
     outsiders.set(ip, vm_id);
   });

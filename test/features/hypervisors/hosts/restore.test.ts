@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { hookBody } from '../../../support/hook-body.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
 
 const RECOVERY = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
@@ -124,6 +125,56 @@ describe('a report with a disputed address', () => {
     assert.equal((await hv1.declare(1, { force: true })).awaited, 'other_hosts');
     assert.equal((await hv2.declare(3, { force: true })).awaited, 'this_host');
   });
+
+  it('a VM without an agent does not get its recorded address again while a host claims it for another guest', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const hv1 = await register(1);
+    const allocate = (vm_id: string) => admin.allocations.create({ network: 'lan', vm_id, ttl: 600 });
+    const former = await allocate('former');
+    const same = await allocate('vm2');
+    const other = await allocate('other');
+    const done = restore();
+    const addresses = [
+      { vm_id: 'vm1', vrf: 'default', ip: former.ip },
+      { vm_id: 'vm2', vrf: 'default', ip: same.ip },
+    ];
+    await hv1.report({ disputed: { restored_at: done.recovered_from, addresses } });
+
+    await assert.rejects(allocate('former'), { code: 'agents_pending', message: /hv1 disagree about 10\.9\.0\.2/ });
+    assert.equal((await admin.allocations.renew(former.id)).ip, former.ip);
+    assert.deepEqual([(await allocate('vm2')).ip, (await allocate('other')).ip], [same.ip, other.ip]);
+
+    await hv1.report(done);
+    assert.equal((await allocate('former')).ip, former.ip);
+  });
+
+  const HOOK_BODY = hookBody({ vm_id: 'former', host: 'plain', mac: '', networks: 'lan' });
+  const CNI_BODY = JSON.stringify({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } });
+  for (const [caller, path, type, body] of [
+    ['the generic hook', '/api/v1/hook/start', 'application/x-www-form-urlencoded', HOOK_BODY],
+    ['CNI', '/cni/v1/ADD', 'application/json', CNI_BODY],
+  ] as const) {
+    it(`${caller} starts no guest with a recorded address that a host claims for another guest`, async (t) => {
+      const { admin, url, register, restore } = await startSite(t);
+      const hv1 = await register(1);
+      const { secret } = await admin.tokens.create({ name: 'plain', role: 'allocator' });
+      const headers = {
+        Authorization: `Bearer ${secret}`,
+        'Content-Type': type,
+        'CNI-Host': 'plain',
+        'CNI-ContainerID': 'c1',
+        'CNI-Ifname': 'eth0',
+      };
+      const start = () => fetch(url + path, { method: 'POST', headers, body });
+      assert.match(await (await start()).text(), /10\.9\.0\.2/);
+
+      const addresses = [{ vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' }];
+      await hv1.report({ disputed: { restored_at: restore().recovered_from, addresses } });
+      const refusal = await start();
+      assert.match(await refusal.text(), /hv1 disagree about 10\.9\.0\.2/);
+      assert.equal(refusal.status, 503);
+    });
+  }
 
   const UUID = 'abcdef00-0000-4000-8000-000000000001';
   const OTHER_IP = '10.9.0.6';
