@@ -346,8 +346,10 @@ export class ServiceReconciler {
     // A peer that has already recovered from the restore can still start the VM with addresses that this host has offered.
     const leaving = record.view.awaited === 'this_host' ? lostOf(record).filter(isGivenUp) : [];
     const isClaimed = leaving.length > 0 && (await this.#options.peers()?.withdraw(record.id, leaving)) !== undefined;
+    // A guest without a hook may also have brought an address back. Its node can register the return only after the restore.
+    const mayBeInUse = isClaimed || (told.hasDeparted === true && told.state === 'running');
     for (const entry of lostOf(record)) {
-      if (!(isClaimed || refusals.has(entry.ip)) || !isGivenUp(entry)) continue;
+      if (!(mayBeInUse || refusals.has(entry.ip)) || !isGivenUp(entry)) continue;
       if (record.view.awaited !== 'this_host') {
         await this.#leaveTo(this.#holderOf(told, entry), entry);
         continue;
@@ -356,7 +358,7 @@ export class ServiceReconciler {
       // The VM's guest on another host may have leased the address from this dnsmasq. The service passes the hold on to that host.
       const { view, refusal } = await this.#requestHold(record, entry);
       record = withView(record, view);
-      if (isClaimed && refusal) refusals.set(entry.ip, refusal);
+      if (mayBeInUse && refusal) refusals.set(entry.ip, refusal);
     }
 
     const forfeited = lostOf(record).filter(

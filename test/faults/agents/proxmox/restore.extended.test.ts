@@ -93,3 +93,53 @@ it('a node that was cut off during a restore keeps a hold that has followed a gu
     await bootOn(home);
     assert.deepEqual(service.ledger.holds, []);
   }));
+
+for (const isTaken of [false, true]) {
+  const whose = isTaken ? 'gives to another VM' : 'lacks';
+  it(`a restore ends although a guest has left its node and has returned with an address that the backup ${whose}`, () =>
+    assertSeedsPass(1, 1, async (stage, routes) => {
+      const cluster = new Cluster(stage, routes, true);
+      const { service, admin, nodes } = cluster;
+      const [home, other] = nodes;
+      const vm = cluster.vms[1]!;
+      const ip = '10.0.0.22';
+      await stage.wait(1);
+      await service.start();
+      await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+      cluster.move(vm, home);
+      for (const node of nodes) node.boot();
+      await stage.wait(STEADY_MS);
+      if (isTaken) await admin.allocations.create({ network: 'lan', vm_id: 'former', ip });
+      const backup = service.backUp();
+      if (isTaken) await admin.vms.delete('former');
+      const nics = [{ name: 'eth0', mac: vm.mac, networks: ['lan'], ips: [ip] }];
+      await admin.vms.set(vm.uuid, { nics, replace: true });
+      await stage.wait(STEADY_MS);
+
+      await service.crash();
+      service.restore(backup);
+      await service.start();
+      await stage.wait(STEADY_MS);
+
+      // The guest starts on another node, leases the disputed address from its former node, and migrates back.
+      home.link.weather = 'refusing';
+      cluster.move(vm, other);
+      await stage.wait(5000);
+      await cluster.start(vm);
+      assert.equal(vm.ip, ip);
+      cluster.move(vm, home);
+      await stage.wait(5000);
+      home.link.weather = 'fine';
+      await stage.wait(2 * STEADY_MS);
+
+      if (isTaken) {
+        assert.match((await admin.hosts.get(home.name)).problems.join(), /run ippool release 10\.0\.0\.22/);
+        await admin.vms.delete('former');
+        await stage.wait(STEADY_MS);
+      }
+      assert.deepEqual(service.ledger.disputes, []);
+      const holds = service.ledger.holds.filter((hold) => hold.ip === ip).map(({ vmId, hosts }) => [vmId, hosts]);
+      assert.deepEqual(holds, [[vm.uuid, [home.name]]]);
+      assert.equal(service.ledger.grantsOf(vm.uuid)[0]?.host, home.name);
+    }));
+}
