@@ -48,7 +48,9 @@ export class Records {
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
       const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
-      if (isEmptyRecord(saved)) this.attempts.add(saved.id);
+      // Attempts are not saved. A stopped VM without addresses may have had one, even if its record also has holds or images.
+      const mayBeAttempt = saved.state === 'stopped' && saved.view.vm.nics.length === 0;
+      if (mayBeAttempt || isEmptyRecord(saved)) this.attempts.add(saved.id);
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);
     }
