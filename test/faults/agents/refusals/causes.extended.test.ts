@@ -8,7 +8,7 @@ import { type End, migrateOffline } from '../libvirt/migration.ts';
 import { enteredIdOf } from '../profile.ts';
 import { runGuests } from '../run.ts';
 import { Site, type Spot } from '../site.ts';
-import { restore } from '../steps/faults.ts';
+import { replaceHost, restore } from '../steps/faults.ts';
 import type { Action } from '../steps/step.ts';
 import { launch, resume, virsh } from '../steps/users.ts';
 import { assertSeedsPass } from '../suite.ts';
@@ -107,5 +107,24 @@ describe('a save file that neither libvirt nor the agent remembers', () => {
 
       await saveAndForget(scene);
       assert.match(await resumeFile(scene), /^refused: .* cannot tell which one that was/);
+    }));
+});
+
+describe('a start on new hardware', () => {
+  it('the agent refuses it until it has learned that the service accepts the machine', () =>
+    play(async ({ site, home, act }) => {
+      const { machine } = home;
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+      machine.powerOff();
+      machine.replaceHardware();
+      machine.boot();
+      await site.stage.wait(CATCH_UP_MS);
+
+      assert.equal(await replaceHost(machine, site)?.run(), 'done');
+      await site.service.crash();
+      assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .*ippool force --new-hardware/);
+
+      await site.service.start();
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
     }));
 });
