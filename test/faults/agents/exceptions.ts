@@ -12,7 +12,9 @@
  *   - `force` in the API, which moves a VM to another host. That VM may run twice if a guest of it is running, or if it starts on a host
  *     that has not learned of the move, while that host cannot ask the service or a restore is waiting for a host.
  *   - `ippool force`. The VM may run twice in the same way. Its guest may share an address that it had in its saved memory, or that it
- *     leases from another host, but none that its own host gives it.
+ *     leases from another host, but none that its own host gives it, except in the next case.
+ *   - `ippool force` after a restore: an address that the backup gives the VM, and that another host has given to another VM since, while
+ *     that host has not reported or disputes the address.
  *   - A restore that coincides with a lost cache: the addresses that the host's guests, images, and dnsmasq have.
  *   - A clone that loses its cache, or is made of a host that has lost it: the addresses in the files of its dnsmasq, which it cannot replace.
  *   - A restore that coincides with an unreachable service: a VM that starts on the cut-off host may run twice, and a hold that has
@@ -109,6 +111,7 @@ export class Exceptions {
   startsByForce(spot: Spot): void {
     const { vm, qemu } = spot.domain;
     this.movedByForce(vm);
+    if (!qemu) this.#excuseOutdatedGrants(spot);
     if (!qemu?.guest) return;
     this.#forcedGuests.add(qemu.guest);
     this.#excuse(
@@ -269,6 +272,22 @@ export class Exceptions {
     excused.delete(subject);
     this.#site.stage.note('step', `the exception for ${name} ends`);
     this.#site.stage.count('exception: ended');
+  }
+
+  #excuseOutdatedGrants({ machine: own, domain: { vm } }: Spot): void {
+    const { service, spots } = this.#site;
+    const { awaited, disputes } = service.ledger;
+    const others = spots.filter(({ machine, domain }) => machine !== own && domain.vm !== vm);
+
+    for (const { ip } of [vm.uuid, enteredIdOf(vm)].flatMap((id) => service.ledger.grantsOf(id))) {
+      const isUnsettled = ({ host }: Machine): boolean =>
+        awaited.includes(host) || disputes.some((dispute) => dispute.host === host && dispute.ip === ip);
+      const hasAddress = ({ machine, domain }: Spot): boolean => {
+        const { dhcp = [], retired = [] } = machine.cache.recordOf(domain.vm.uuid) ?? {};
+        return [...dhcp, ...retired].some((entry) => entry.ip === ip);
+      };
+      if (others.some((spot) => isUnsettled(spot.machine) && hasAddress(spot))) this.#excuse([ip], 'restore and force');
+    }
   }
 
   #excuseForcedLeases(): void {

@@ -9,6 +9,7 @@ import { runGuests } from './run.ts';
 import { Site } from './site.ts';
 import { alarmsIn, falseAlarmsIn } from './status.ts';
 import { restore } from './steps/faults.ts';
+import { force } from './steps/force.ts';
 import { allocate } from './steps/operator.ts';
 import type { Action } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
@@ -96,3 +97,51 @@ it('a VM without an agent gets the address of a guest from a backup only until t
     assert.ok(await stage.until(() => service.ledger.disputes.length === 0, 60_000));
     assert.equal(service.ledger.grants.get(ip)?.vmId, vm.uuid);
   }));
+
+for (const moment of ['before', 'after'] as const) {
+  it(`a forced start gets its address from a backup ${moment} another host has reported a guest with that address`, () =>
+    assertSeedsPass(1, 1, async (stage, routes) => {
+      const site = new Site(stage, routes);
+      const { profile, service, admin } = site;
+      const nics = profile.vms[0]!.nics.slice(0, 1);
+      const vms = profile.vms.slice(0, 2);
+      profile.ttl = undefined;
+      for (const vm of vms) {
+        Object.assign(vm, { isStatic: false, isTransient: false, nics: [{ ...nics[0]!, mac: vm.nics[0]!.mac }] });
+      }
+      await stage.wait(1);
+      await site.open();
+      for (const each of profile.vms) await admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+      stage.spawn(runGuests(site, new Checks(site)));
+
+      const act = async ({ run }: Action) => {
+        assert.equal(await run(), 'done');
+        await stage.wait(CATCH_UP_MS);
+      };
+      const former = site.spots.find(({ domain }) => domain.vm === vms[0])!;
+      const current = site.spots.find(({ machine, domain }) => domain.vm === vms[1] && machine !== former.machine)!;
+      for (const { domain } of [former, current]) domain.persistent = domain.vm.nics;
+      await stage.wait(CATCH_UP_MS);
+
+      await act(launch(site, former, lifecycle.start));
+      const addresses = former.domain.qemu!.guest!.addresses;
+      await act(virsh(former, lifecycle.stop));
+      site.backup = service.backUp();
+      await admin.vms.delete(former.domain.vm.uuid);
+      await stage.wait(CATCH_UP_MS);
+      await act(launch(site, current, lifecycle.start));
+      assert.deepEqual(current.domain.qemu?.guest?.addresses, addresses);
+
+      if (moment === 'before') current.machine.link.weather = 'refusing';
+      await restore(site).run();
+      await stage.wait(CATCH_UP_MS);
+      assert.match(String(await launch(site, former, lifecycle.start).run()), /use one that another guest has/);
+
+      await act(force(site, former));
+      assert.deepEqual(former.domain.qemu?.guest?.addresses, addresses);
+
+      current.machine.link.weather = 'fine';
+      assert.ok(await stage.until(() => service.ledger.disputes.length > 0, 60_000));
+      assert.notDeepEqual(await alarmsIn(site), []);
+    }));
+}
