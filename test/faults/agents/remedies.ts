@@ -50,6 +50,11 @@ const REMEDIES: readonly Remedy[] = [
   { name: 'stop the guest', words: /VM ([\da-f-]{36})\b.*\bstop it on/, act: stop },
   { name: 'restart the guest', words: /[Rr]estart VM ([\da-f-]{36})/, act: stop },
   { name: 'delete a snapshot', words: /Delete the snapshot "(\w+)" of VM ([\da-f-]{36})/, act: deleteSnapshot },
+  {
+    name: 'give up a save file',
+    words: /cannot register .* which is missing .*ippool forget ([\da-f-]{36})/,
+    act: giveUpSaveFile,
+  },
   { name: 'forget a deleted domain', words: /ippool forget ([\da-f-]{36})/, act: forget },
   { name: 'release a deleted domain', words: /ippool (vm delete ([\da-f-]{36}))/, act: releaseDeleted },
   {
@@ -176,6 +181,13 @@ function forget(site: Site, machine: Machine, [uuid]: string[]): Action | undefi
   if (machine.isGone || file || isStranded(site, vm)) return undefined;
   const run = async () => ((await runHook(machine, 'forget', vm.uuid)).isOk ? 'done' : 'refused');
   return { text: `${vm.name} on ${machine.name}`, run };
+}
+
+/** The saved guest has an address that another guest is using, so it could not resume anyway. */
+function giveUpSaveFile(_: Site, machine: Machine, [uuid]: string[]): Action | undefined {
+  const { domain } = spotOf(machine, uuid!);
+  if (!domain.file) return undefined;
+  return { text: `${domain.vm.name} on ${machine.name}`, run: () => void (domain.file = undefined) };
 }
 
 /** Only if no host has the domain any more, and no user has entered the VM. */

@@ -30,22 +30,34 @@ function reportOn(hosts: HostTable, host: string, { id }: HeldAddress): StoredKe
 }
 
 /**
- * Names the guests and snapshots of a host whose holds keep another host from registering an address after a restore. Neither agent knows
- * both sides. If both VMs are on one host, its agent gives this advice itself.
+ * Names the guests, snapshots, and missing domains of a host whose holds keep another host from registering an address after a restore.
+ * Neither agent knows both sides. If both VMs are on one host, its agent gives this advice itself.
  */
 export function disputedHoldProblems(hosts: HostTable, host: string, networks: readonly Network[]): string[] {
   if (!hosts.hasDisputes) return [];
   const holds = networks.flatMap((network) => heldFor(host, network));
   return holds.flatMap((held) => {
-    const kept = reportOn(hosts, host, held);
-    if (!kept || kept.by === 'migration' || kept.by === 'unchecked') return [];
+    const cause = describeLastingHold(hosts, host, held);
+    if (cause === undefined) return [];
     const { network, offset, owner } = held;
     const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
       (each) => each.offset === offset && each.host !== host && !isSameVm(each.vm_id, owner.vm_id),
     );
     if (!dispute) return [];
-    return `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because ${describeDisputedHold(owner.vm_id, kept.name)}`;
+    return `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because ${cause}`;
   });
+}
+
+/** Says what keeps a hold on a host, and how to end it. Undefined if the hold may end by itself in a moment. */
+function describeLastingHold(hosts: HostTable, host: string, held: HeldAddress): string | undefined {
+  const { vm_id } = held.owner;
+  const kept = reportOn(hosts, host, held);
+  if (!kept || kept.by === 'migration') return undefined;
+  if (kept.by !== 'unchecked') return describeDisputedHold(vm_id, kept.name);
+
+  // A hold stays unchecked for as long as its domain is missing.
+  const missing = hosts.all.get(host)?.report.missing?.find((each) => isSameVm(each.vm_id, vm_id));
+  return missing && `it is held for VM ${vm_id}, which is missing on ${host}. ${missing.remedy}`;
 }
 
 /** Whether a host has not yet reported why it keeps one of a VM's holds. */

@@ -302,6 +302,13 @@ describe('a disputed address that is held for a running guest of another host', 
     await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'snapshot', name: 'before' })) });
     assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*Delete the snapshot "before" of VM vm1/);
 
+    // An agent cannot check the images of a missing domain, so that hold does not end by itself.
+    const kept = (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' as const }));
+    await hv1.report({ kept });
+    assert.equal(await problems(), '');
+    await hv1.report({ kept, missing: [{ vm_id: 'vm1', remedy: 'Run forget vm1' }] });
+    assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*held for VM vm1, .*missing.*Run forget vm1/);
+
     await hv1.confirm(1);
     assert.equal(await problems(), '');
     assert.equal((await recover()).dhcp[0]?.ip, '10.9.0.2');
