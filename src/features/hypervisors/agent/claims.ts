@@ -2,7 +2,7 @@ import { ApiError, Unreachable } from '../../../client/client.ts';
 import type { HostsClient } from '../../../client/hosts.ts';
 import type { TextLog } from '../../../base/text-log.ts';
 import { PoolError } from '../../../base/errors.ts';
-import type { VmRecord } from './record.ts';
+import { isHome, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { refusesStart } from './refusals.ts';
 import type { RunningGuests } from './running-guests.ts';
@@ -41,6 +41,21 @@ export class Claims {
       if (await this.claim(record, startedAt)) running.endClaim(record.id);
     };
     await Promise.all(records.all.map(claim));
+  }
+
+  /**
+   * Reports the guests that have returned without the service, for example by force, to a host on which the pool already places their VMs.
+   * They need no claim, but their records keep `hasDeparted` until the service has allowed a start, so they could not start from the cache.
+   * It never throws; the next call retries failed requests.
+   */
+  async afterReturn(): Promise<void> {
+    const { hosts, host, records, running, starts } = this.#options;
+    const readmit = async (record: VmRecord) => {
+      const guest = running.confirmed(record);
+      if (guest && isHome(await hosts.getVm(host, record.id), host)) await starts.readmit(guest);
+    };
+    const returned = records.all.filter(({ hasDeparted, view }) => hasDeparted && isHome(view, host));
+    await Promise.allSettled(returned.map(readmit));
   }
 
   /**

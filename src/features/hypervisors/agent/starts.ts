@@ -141,6 +141,16 @@ export class Starts {
     });
   }
 
+  /** Gets a new epoch for a guest that runs here again after its VM has departed; see claims.ts. @throws as {@link start} */
+  async readmit(vm: LocalVm): Promise<void> {
+    await this.#options.records.lock(vm.id, async (record) => {
+      if (record.state !== 'running' || !record.hasDeparted) return;
+      // Leave out the NICs whose addresses a user has released, because the request would allocate new ones.
+      const nics = vm.nics.filter((nic) => this.#covers(record.view.dhcp, { ...vm, nics: [nic] }));
+      if (nics.length > 0) await this.#admit(record, { ...vm, nics }, { reason: 'attach', isUnseen: true });
+    });
+  }
+
   /**
    * Links a stopped domain to the VM that a user has entered for this host with one of its MACs. It allocates nothing. A refusal is
    * ignored, because the next start asks again and shows it.
@@ -183,7 +193,7 @@ export class Starts {
   async #admit(stored: VmRecord, vm: LocalVm, intent: Intent): Promise<{ record: VmRecord; isCached: boolean }> {
     const { book, records, ownership, reporter } = this.#options;
     const { reason, resumes, force, isFromFile = false } = intent;
-    if (reason === 'attach' && intent.startedAt === undefined && isLive(stored) && this.#covers(stored.dhcp, vm)) {
+    if (reason === 'attach' && !intent.isUnseen && isLive(stored) && this.#covers(stored.dhcp, vm)) {
       return { record: stored, isCached: false };
     }
 

@@ -69,6 +69,7 @@ export class Upkeep {
         reconciler.hasWork(record) || (record.isStopUnexplained === true && isHome(record.view, host));
       await reconciler.catchUp(records.all.filter(isDue).map(({ id }) => id));
       await this.#options.claims.afterRestore();
+      await this.#options.claims.afterReturn();
       await this.#options.forced.report().catch(() => undefined);
 
       const current = JSON.stringify(state());

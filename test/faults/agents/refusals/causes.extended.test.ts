@@ -4,11 +4,12 @@ import { describe, it } from 'node:test';
 import { Checks } from '../checks.ts';
 import { CATCH_UP_MS } from '../contact.ts';
 import * as lifecycle from '../libvirt/lifecycle.ts';
-import { type End, migrateOffline } from '../libvirt/migration.ts';
+import { type End, migrate, migrateOffline } from '../libvirt/migration.ts';
 import { enteredIdOf } from '../profile.ts';
 import { runGuests } from '../run.ts';
 import { Site, type Spot } from '../site.ts';
 import { replaceHost, restore } from '../steps/faults.ts';
+import { force } from '../steps/force.ts';
 import type { Action } from '../steps/step.ts';
 import { launch, resume, virsh } from '../steps/users.ts';
 import { assertSeedsPass } from '../suite.ts';
@@ -50,9 +51,9 @@ function play(script: (scene: Scene) => Promise<void>): Promise<unknown> {
   });
 }
 
-describe('a start after an offline migration', () => {
-  const endOf = ({ machine, domain }: Spot): End => ({ daemon: machine.libvirt.daemon!, domain });
+const endOf = ({ machine, domain }: Spot): End => ({ daemon: machine.libvirt.daemon!, domain });
 
+describe('a start after an offline migration', () => {
   it('a VM that is released after an offline migration starts on the source once the target has stopped expecting it', () =>
     play(async ({ site, home, away, act }) => {
       await migrateOffline({ source: endOf(home), target: endOf(away), isPersistent: true, undefinesSource: false });
@@ -60,6 +61,29 @@ describe('a start after an offline migration', () => {
       await site.stage.wait(20_000);
 
       assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* belong to host/);
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    }));
+});
+
+describe('a start on a host from which the guest has migrated away', () => {
+  it('a VM that was forced to start without the service can start from the cache once the service has been back', () =>
+    play(async ({ site, home, away, act }) => {
+      const { service, stage, admin } = site;
+      await act(launch(site, home, lifecycle.start));
+      await migrate(stage, { source: endOf(home), target: endOf(away), isPersistent: true, undefinesSource: false });
+      await stage.wait(CATCH_UP_MS);
+      await act(virsh(away, lifecycle.stop));
+      await admin.vms.move(home.domain.vm.uuid, { host: home.machine.host, force: true });
+      await stage.wait(CATCH_UP_MS);
+
+      await service.crash();
+      assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* known to have run here last/);
+      assert.equal(await act(force(site, home)), 'done');
+      await service.start();
+      await stage.wait(CATCH_UP_MS);
+
+      await service.crash();
+      await act(virsh(home, lifecycle.stop));
       assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
     }));
 });
