@@ -1,6 +1,7 @@
 import { entryAt, type Guest, type Lease } from './guest.ts';
 import type { Image } from './libvirt/domain.ts';
-import { enteredIdOf, type Nic } from './profile.ts';
+import { enteredIdOf, type Nic, UNBOUND } from './profile.ts';
+import type { Grant } from './service/ledger.ts';
 import type { Site, Spot } from './site.ts';
 
 /** The checks that hold at every moment. */
@@ -93,11 +94,20 @@ export class Checks {
       const moved = service.ledger
         .grantsOf(vm.uuid)
         .find(({ host }) => host !== undefined && host !== spot.machine.host && host !== startedLastOn);
-      if (moved && !exceptions.mayShare(moved.ip) && !exceptions.isUntraced(spot.guest)) {
+      if (!moved || this.#yieldsTo(spot.guest, moved)) continue;
+      if (!exceptions.mayShare(moved.ip) && !exceptions.isUntraced(spot.guest)) {
         stage.fail('moved by a restore', `${describe(spot)} now belongs to ${moved.host}`, moved.ip, vm.name);
       }
     }
     homes.clear();
+  }
+
+  /** A guest without a served NIC has started without ippool, and may lose its VM to a host whose guest is using the address. */
+  #yieldsTo({ vm, nics }: Guest, { host, ip }: Grant): boolean {
+    if (nics.some(({ network }) => network !== UNBOUND)) return false;
+    return this.#site.guests.some(
+      ({ machine, guest }) => machine.host === host && guest.vm === vm && guest.addresses.includes(ip),
+    );
   }
 
   /** A host keeps serving the address that a guest has, for as long as the pool gives it to that guest. */

@@ -58,6 +58,47 @@ it('status rightly reports a second guest that has started on an unserved NIC, i
     assert.deepEqual(await alarmsIn(site), []);
   }));
 
+it('after a restore, the guest that has the address wins its VM against a second guest without a served NIC', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const site = new Site(stage, routes);
+    const { profile, service, admin } = site;
+    const vm = profile.vms[0]!;
+    profile.ttl = undefined;
+    Object.assign(vm, { isStatic: false, isTransient: false, nics: vm.nics.slice(0, 1) });
+    await stage.wait(1);
+    await site.open();
+    for (const each of profile.vms) await admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+    stage.spawn(runGuests(site, new Checks(site)));
+    const [first, second] = site.spots.filter(({ domain }) => domain.vm === vm);
+    assert.ok(first && second);
+    first.domain.persistent = vm.nics;
+    second.domain.persistent = vm.nics;
+    await stage.wait(CATCH_UP_MS);
+    site.backup = service.backUp();
+
+    assert.equal(await launch(site, first, lifecycle.start).run(), 'done');
+    await stage.wait(CATCH_UP_MS);
+    first.machine.link.weather = 'refusing';
+    first.machine.link.closeFeeds();
+    site.exceptions.movedByForce(vm);
+    await admin.vms.move(vm.uuid, { host: second.machine.host, force: true });
+    await stage.wait(CATCH_UP_MS);
+
+    // The hook ignores this start, and libvirt crashes before it can show the guest to the agent.
+    second.domain.persistent = vm.nics.map((nic) => ({ ...nic, network: UNBOUND }));
+    assert.equal(await launch(site, second, lifecycle.start).run(), 'done');
+    second.machine.libvirt.crash();
+    await restore(site).run();
+    first.machine.link.weather = 'fine';
+    assert.ok(await stage.until(() => service.ledger.awaited.length === 0, 60_000));
+    await stage.wait(CATCH_UP_MS);
+
+    assert.deepEqual(
+      service.ledger.grantsOf(vm.uuid).map(({ ip, host }) => [ip, host]),
+      [[first.domain.qemu?.guest?.addresses[0], first.machine.host]],
+    );
+  }));
+
 it('a VM without an agent gets the address of a guest from a backup only until the host has reported, and the remedies end the dispute', () =>
   assertSeedsPass(1, 1, async (stage, routes) => {
     const site = new Site(stage, routes);
