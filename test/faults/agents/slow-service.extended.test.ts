@@ -58,6 +58,21 @@ describe('a start that waits for the service', () => {
       assert.ok(ms > 15_000, `${ms} ms would be within the usual timeout`);
     }));
 
+  it("a failover is refused while the service is storing the fenced host's own start, and succeeds at the next attempt", () =>
+    play(async ({ site, home, away, start }) => {
+      const { stage, service, admin } = site;
+      await launch(site, home, lifecycle.stop).run();
+      await admin.vms.delete(home.domain.vm.uuid);
+      await stage.wait(CATCH_UP_MS);
+
+      service.slowness = { until: Infinity, writeMs: 2000 };
+      stage.spawn(start(home));
+      await stage.wait(1000);
+      home.machine.powerOff();
+      assert.match(String((await start(away)).outcome), /^refused: .* belong to host/);
+      assert.equal((await start(away)).outcome, 'done');
+    }));
+
   it('a start that the service never answers is refused with the cause, before its hook gives up', () =>
     play(async ({ away, start }) => {
       away.machine.link.weather = 'silent';

@@ -50,6 +50,11 @@ function judge(target: Spot, fenced: Machine, outcome: string, { stage }: Site):
   }
 }
 
+/** A slow service may still be working on the fenced host's own start, and grants only the first of two concurrent starts. */
+function mayStillStartOn(fenced: Machine, { domain }: Spot, { contact, service }: Site): boolean {
+  return contact.isServiceSlow && !service.ledger.grantsOf(domain.vm.uuid).some(({ host }) => host === fenced.host);
+}
+
 function failOver(target: Spot, site: Site): Action | undefined {
   const { stage, exceptions } = site;
   const fenced = hostOf(target, site);
@@ -59,9 +64,7 @@ function failOver(target: Spot, site: Site): Action | undefined {
     fenced.powerOff();
     stage.time.after(stage.repairs, stage.between(1, 20_000), () => fenced.boot());
     const { power } = fenced;
-    // A slow service may still be working on the fenced host's own start, and grants only the first of two concurrent starts.
-    const isGranted = site.service.ledger.grantsOf(target.domain.vm.uuid).some(({ host }) => host === fenced.host);
-    const isConcurrent = site.contact.isServiceSlow && !isGranted;
+    const isConcurrent = mayStillStartOn(fenced, target, site);
     const outcome = String(await launch(site, target, lifecycle.start).run());
     if (fenced.power === power && !isConcurrent) judge(target, fenced, outcome, site);
     return outcome;
@@ -82,9 +85,11 @@ function failOverAfterReboot(target: Spot, site: Site): Action | undefined {
     stage.time.after(stage.repairs, stage.between(10_000, 20_000), () => fenced.boot());
     await stage.wait(stage.between(1, 5000));
     if (!isTarget(target, site) || runningOf(target, site).length > 0) return 'overtaken';
+    const isConcurrent = mayStillStartOn(fenced, target, site);
     const outcome = String(await launch(site, target, lifecycle.start).run());
     // Only libvirt can tell the agent why a released address must stay held.
-    if (service.ledger.grantsOf(target.domain.vm.uuid).length > 0) judge(target, fenced, outcome, site);
+    if (service.ledger.grantsOf(target.domain.vm.uuid).length > 0 && !isConcurrent)
+      judge(target, fenced, outcome, site);
     return outcome;
   };
   return { text: `${describe(target)}, after ${fenced.name} has rebooted`, run: () => stage.alone(run) };
