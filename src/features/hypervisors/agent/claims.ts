@@ -49,13 +49,10 @@ export class Claims {
    * It never throws; the next call retries failed requests.
    */
   async afterReturn(): Promise<void> {
-    const { hosts, host, records, running, starts } = this.#options;
-    const readmit = async (record: VmRecord) => {
-      const guest = running.confirmed(record);
-      if (guest && isHome(await hosts.getVm(host, record.id), host)) await starts.readmit(guest);
-    };
+    const { host, records, running, starts } = this.#options;
     const returned = records.all.filter(({ hasDeparted, view }) => hasDeparted && isHome(view, host));
-    await Promise.allSettled(returned.map(readmit));
+    const guests = returned.flatMap((record) => running.confirmed(record) ?? []);
+    await Promise.allSettled(guests.map((guest) => starts.readmit(guest)));
   }
 
   /**

@@ -16,7 +16,7 @@ import { withResumedImage } from './memory.ts';
 import type { Ownership } from './ownership.ts';
 import type { Loan } from './peers.ts';
 import type { ServiceReconciler } from './reconciler.ts';
-import { includes, isGuarded, isLive, type VmRecord } from './record.ts';
+import { includes, isGuarded, isHome, isLive, type VmRecord } from './record.ts';
 import type { Records } from './records.ts';
 import { refusesStart } from './refusals.ts';
 import type { Reporter } from './reporter.ts';
@@ -143,10 +143,15 @@ export class Starts {
 
   /** Gets a new epoch for a guest that runs here again after its VM has departed; see claims.ts. @throws as {@link start} */
   async readmit(vm: LocalVm): Promise<void> {
-    await this.#options.records.lock(vm.id, async (record) => {
+    const { hosts, host, records } = this.#options;
+    await records.lock(vm.id, async (record) => {
+      // Check the record first, so that a request that cannot succeed is not repeated in every round.
       if (record.state !== 'running' || !record.hasDeparted) return;
-      // Leave out the NICs whose addresses a user has released, because the request would allocate new ones.
-      const nics = vm.nics.filter((nic) => this.#covers(record.view.dhcp, { ...vm, nics: [nic] }));
+      if (this.#allocatedNicsOf(vm, record.view).length === 0) return;
+      this.#refuseUsed({ ...record, dhcp: record.view.dhcp });
+
+      const view = await hosts.getVm(host, vm.id);
+      const nics = isHome(view, host) ? this.#allocatedNicsOf(vm, view) : [];
       if (nics.length > 0) await this.#admit(record, { ...vm, nics }, { reason: 'attach', isUnseen: true });
     });
   }
@@ -462,6 +467,19 @@ export class Starts {
     return nics.every((nic) => {
       const own = entries.filter((entry) => entry.mac === nic.mac && this.#segmentOf(nic).includes(entry));
       return own.length > 0 && (nic.ips ?? []).every((ip) => own.some((entry) => entry.ip === ip));
+    });
+  }
+
+  /** Limits a VM's NICs to the networks in which they have fixed addresses, so that a request does not undo a user's release. */
+  #allocatedNicsOf(vm: LocalVm, view: HostVm): LocalNic[] {
+    const fixed = view.vm.nics.flatMap(({ addresses }) => addresses.filter(({ floating }) => !floating));
+    return vm.nics.flatMap((nic) => {
+      const segment = this.#segmentOf(nic);
+      const own = view.dhcp.filter(
+        (entry) => entry.mac === nic.mac && segment.includes(entry) && includes(fixed, entry),
+      );
+      const networks = [...new Set(own.map(({ network }) => network))];
+      return this.#covers(own, { ...vm, nics: [nic] }) ? [{ ...nic, networks }] : [];
     });
   }
 

@@ -66,25 +66,46 @@ describe('a start after an offline migration', () => {
 });
 
 describe('a start on a host from which the guest has migrated away', () => {
-  it('a VM that was forced to start without the service can start from the cache once the service has been back', () =>
-    play(async ({ site, home, away, act }) => {
-      const { service, stage, admin } = site;
-      await act(launch(site, home, lifecycle.start));
-      await migrate(stage, { source: endOf(home), target: endOf(away), isPersistent: true, undefinesSource: false });
-      await stage.wait(CATCH_UP_MS);
-      await act(virsh(away, lifecycle.stop));
-      await admin.vms.move(home.domain.vm.uuid, { host: home.machine.host, force: true });
-      await stage.wait(CATCH_UP_MS);
+  /** Leaves the service down. */
+  async function returnByForce({ site, home, away, act }: Scene): Promise<void> {
+    const { service, stage, admin } = site;
+    await act(launch(site, home, lifecycle.start));
+    await migrate(stage, { source: endOf(home), target: endOf(away), isPersistent: true, undefinesSource: false });
+    await stage.wait(CATCH_UP_MS);
+    await act(virsh(away, lifecycle.stop));
+    await admin.vms.move(home.domain.vm.uuid, { host: home.machine.host, force: true });
+    await stage.wait(CATCH_UP_MS);
 
-      await service.crash();
-      assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* known to have run here last/);
-      assert.equal(await act(force(site, home)), 'done');
+    await service.crash();
+    assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* known to have run here last/);
+    assert.equal(await act(force(site, home)), 'done');
+  }
+
+  it('a VM that was forced to start without the service can start from the cache once the service has been back', () =>
+    play(async (scene) => {
+      const { site, home, act } = scene;
+      await returnByForce(scene);
+      await site.service.start();
+      await site.stage.wait(CATCH_UP_MS);
+
+      await site.service.crash();
+      await act(virsh(home, lifecycle.stop));
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    }));
+
+  it('the agent does not keep asking about a forced guest whose NIC is unplugged', () =>
+    play(async (scene) => {
+      const { service, stage } = scene.site;
+      const { machine, domain } = scene.home;
+      await returnByForce(scene);
+      await lifecycle.unplug(machine.libvirt.daemon!, domain, domain.vm.nics[0]!);
       await service.start();
       await stage.wait(CATCH_UP_MS);
 
-      await service.crash();
-      await act(virsh(home, lifecycle.stop));
-      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+      const since = stage.lines.length;
+      await stage.wait(CATCH_UP_MS);
+      const requests = stage.lines.slice(since).filter(({ text }) => text.includes(`/vms/${domain.vm.uuid}`));
+      assert.deepEqual(requests, []);
     }));
 });
 
