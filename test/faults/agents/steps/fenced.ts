@@ -88,8 +88,9 @@ function failOverAfterReboot(target: Spot, site: Site): Action | undefined {
     const isConcurrent = mayStillStartOn(fenced, target, site);
     const outcome = String(await launch(site, target, lifecycle.start).run());
     // Only libvirt can tell the agent why a released address must stay held.
-    if (service.ledger.grantsOf(target.domain.vm.uuid).length > 0 && !isConcurrent)
+    if (service.ledger.grantsOf(target.domain.vm.uuid).length > 0 && !isConcurrent) {
       judge(target, fenced, outcome, site);
+    }
     return outcome;
   };
   return { text: `${describe(target)}, after ${fenced.name} has rebooted`, run: () => stage.alone(run) };
