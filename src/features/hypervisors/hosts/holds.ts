@@ -31,7 +31,7 @@ function reportOn(hosts: HostTable, host: string, { id }: HeldAddress): StoredKe
 
 /**
  * Names the guests, snapshots, and missing domains of a host whose holds keep another host from registering an address after a restore.
- * Neither agent knows both sides. If both VMs are on one host, its agent gives this advice itself.
+ * Neither agent knows both sides. If both VMs are on one host, its agent gives this advice itself, except for unchecked holds.
  */
 export function disputedHoldProblems(hosts: HostTable, host: string, networks: readonly Network[]): string[] {
   if (!hosts.hasDisputes) return [];
@@ -40,8 +40,9 @@ export function disputedHoldProblems(hosts: HostTable, host: string, networks: r
     const cause = describeLastingHold(hosts, host, held);
     if (cause === undefined) return [];
     const { network, offset, owner } = held;
+    const isExplainedBy = (claimant: string) => claimant === host && keptBy(hosts, host, held) !== 'unchecked';
     const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
-      (each) => each.offset === offset && each.host !== host && !isSameVm(each.vm_id, owner.vm_id),
+      (each) => each.offset === offset && !isExplainedBy(each.host) && !isSameVm(each.vm_id, owner.vm_id),
     );
     if (!dispute) return [];
     return `Host ${dispute.host} cannot register ${dispute.ip} after the restore, because ${cause}`;
@@ -57,7 +58,13 @@ function describeLastingHold(hosts: HostTable, host: string, held: HeldAddress):
 
   // A hold stays unchecked for as long as its domain is missing.
   const missing = hosts.all.get(host)?.report.missing?.find((each) => isSameVm(each.vm_id, vm_id));
-  return missing && `it is held for VM ${vm_id}, which is missing on ${host}. ${missing.remedy}`;
+  if (missing) return `it is held for VM ${vm_id}, which is missing on ${host}. ${missing.remedy}`;
+
+  // A Proxmox node also keeps the hold of a guest without the hookscript until the guest's new node has registered it. That node may be
+  // dead, lack an agent, or be refused because of the dispute.
+  const inventory = hosts.inventories.get(host);
+  if (!inventory || inventory.guestWith(vm_id)?.host === host) return undefined;
+  return `it is held for VM ${vm_id}, whose guest may use it on another node. Stop that guest and move it to ${host}, or destroy it`;
 }
 
 /** Whether a host has not yet reported why it keeps one of a VM's holds. */

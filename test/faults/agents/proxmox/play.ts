@@ -43,8 +43,14 @@ async function keepChecking(cluster: Cluster): Promise<void> {
   }
 }
 
-/** Releases the outdated allocations that the nodes name, and stops the guests that they name. @returns whether no restore is under way */
-async function endRestore({ stage, service: { ledger }, admin, vms }: Cluster): Promise<boolean> {
+/**
+ * Releases the outdated allocations that the nodes name, and stops or moves the guests that they name.
+ *
+ * @returns whether no restore is under way
+ */
+async function endRestore(cluster: Cluster): Promise<boolean> {
+  const { stage, service, admin, nodes, vms } = cluster;
+  const { ledger } = service;
   if (ledger.awaited.length + ledger.disputes.length === 0) return true;
   const problems = (await admin.hosts.list()).flatMap((host) => host.problems);
   // A problem may name an address twice. A second release could take it from the VM that has just recovered it.
@@ -57,6 +63,14 @@ async function endRestore({ stage, service: { ledger }, admin, vms }: Cluster): 
   for (const vm of vms.filter(({ uuid }) => problems.some((problem) => problem.includes(`Restart VM ${uuid}`)))) {
     stage.note('fault', `STOP ${vm.name}`);
     vm.ip = vm.run = undefined;
+  }
+  for (const vm of vms) {
+    const advice = problems.find((problem) => problem.includes(`held for VM ${vm.uuid}`));
+    const target = nodes.find(({ name }) => advice?.includes(`move it to ${name}`));
+    if (!target) continue;
+    stage.note('fault', `MOVE ${vm.name} to ${target.name}`);
+    vm.ip = vm.run = undefined;
+    cluster.move(vm, target);
   }
   return false;
 }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertSeedsPass } from '../suite.ts';
-import { Cluster, STEADY_MS } from './cluster.ts';
+import { Cluster, STEADY_MS, type Vm } from './cluster.ts';
 import type { Node } from './node.ts';
 
 it('a restore ends although a node keeps a hold for a VM that has started elsewhere from an offer', () =>
@@ -143,3 +143,52 @@ for (const isTaken of [false, true]) {
       assert.equal(service.ledger.grantsOf(vm.uuid)[0]?.host, home.name);
     }));
 }
+
+it('names the guest on a dead node whose hold blocks a disputed address, and the restore ends when that guest is moved', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, true);
+    const { service, admin, nodes } = cluster;
+    const [home, other, dead] = nodes;
+    const vm = cluster.vms[0]!;
+    const stranded = cluster.vms[1]!;
+    const ip = '10.0.0.22';
+    const give = ({ uuid, mac }: Vm, address: string) =>
+      admin.vms.set(uuid, { nics: [{ name: 'eth0', mac, networks: ['lan'], ips: [address] }], replace: true });
+    const problemsOf = async ({ name }: Node) => (await admin.hosts.get(name)).problems.join();
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const each of cluster.vms) cluster.move(each, each === stranded ? dead : home);
+    home.replica.write(`${vm.vmid}.conf`, undefined);
+    for (const node of nodes) node.boot();
+    await stage.wait(STEADY_MS);
+    await give(stranded, ip);
+    await stage.wait(STEADY_MS);
+    const backup = service.backUp();
+    await give(stranded, '10.0.0.23');
+    await stage.wait(STEADY_MS);
+    await give(vm, ip);
+    cluster.move(vm, home);
+    await stage.wait(STEADY_MS);
+
+    dead.powerOff();
+    await service.crash();
+    service.restore(backup);
+    await service.start();
+    await stage.wait(STEADY_MS);
+    // The release erases the guest's last start before the other nodes have confirmed the hold that they inherit.
+    await admin.hosts.declareDead(dead.name, { force: true });
+    await admin.vms.delete(stranded.uuid);
+    await stage.wait(STEADY_MS);
+    for (const node of [other, home]) {
+      const advice = `${home.name} cannot register ${ip} .*VM ${stranded.uuid}.* move it to ${node.name}`;
+      assert.match(await problemsOf(node), new RegExp(advice));
+      cluster.move(stranded, node);
+      await stage.wait(2 * STEADY_MS);
+    }
+
+    assert.deepEqual(service.ledger.disputes, []);
+    assert.deepEqual(service.ledger.holds, []);
+    assert.equal(service.ledger.grantsOf(vm.uuid)[0]?.ip, ip);
+    assert.equal(await problemsOf(home), '');
+  }));
