@@ -36,12 +36,7 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
       const problem = `${event.ip} is reserved for nobody, and was allocated without in_reservation`;
       return [{ kind: 'out of range', problem, ip: event.ip, requests: [event.request_id], at: event.at }];
     }
-    if (
-      network &&
-      request &&
-      !RESTORES.test(request.url) &&
-      !JSON.stringify(request.requestBody ?? {}).includes(`"${event.ip}"`)
-    ) {
+    if (network && request && !RESTORES.test(request.url) && !namesAddress(request, event.ip)) {
       const offset = network.offsetOf(event.ip)!;
       const isOwn = lastOwners.get(key)?.some((id) => isSameVm(id, event.vm_id));
       if (!isOwn && !network.requestable.isInRanges({ first: offset, last: offset })) {
@@ -52,6 +47,11 @@ export function checkRanges(exchanges: readonly Exchange[], { commits }: Stored)
     pool.apply(event);
   }
   return [];
+}
+
+/** The body of a hook's request is text, with its saved responses as JSON. */
+function namesAddress({ requestBody = {} }: Exchange, ip: string): boolean {
+  return (typeof requestBody === 'string' ? requestBody : JSON.stringify(requestBody)).includes(`"${ip}"`);
 }
 
 function reservationAt(network: Network, ip: string) {
