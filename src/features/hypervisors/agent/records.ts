@@ -6,8 +6,8 @@ import { UnansweredStarts } from './attempts.ts';
 import { addedOf, hasLostSince, onlyGuarded, withEntries, withoutEntries } from './entries.ts';
 import type { PortFilter } from './filter/filter.ts';
 import { LostAddresses } from './lost-addresses.ts';
-import { withMemory, withPossibleRun } from './memory.ts';
-import { isEmptyRecord, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
+import { withMemory, withPossibleLease, withPossibleRun } from './memory.ts';
+import { includes, isEmptyRecord, isLive, newRecord, ranHereLast, type VmRecord } from './record.ts';
 import type { ReplyFilter } from './shared-dhcp/reply-filter.ts';
 import type { AgentFolder } from './state-folder.ts';
 import { withEpochOfView, withoutPreviousGuest, withoutRemovedNics } from './transitions.ts';
@@ -111,7 +111,7 @@ export class Records {
     // Until the hypervisor has been asked, a stopped VM may in fact be running: the agent's previous run may have allowed a start that it
     // could not save.
     const after = this.areChecked ? changed : withPossibleRun(before, changed);
-    return withMemory(before, withEpochOfView(after), this.#options.hasHypervisor);
+    return withMemory(before, withEpochOfView(this.#withLeasesOfFormerId(after)), this.#options.hasHypervisor);
   }
 
   /**
@@ -184,6 +184,25 @@ export class Records {
 
   #current(id: string): VmRecord {
     return this.#records.get(id) ?? newRecord(id);
+  }
+
+  /**
+   * Notes the held addresses that dnsmasq still offers to a guest under its VM's former ID (see core/pool/owner/link.ts). The guest may
+   * lease one, and be saved with it, before the reconciler has updated that ID's record.
+   */
+  #withLeasesOfFormerId(record: VmRecord): VmRecord {
+    if (!isLive(record)) return record;
+
+    const { id, view, dhcp, forcedStarts } = record;
+    // A guest that was started by force may have NICs without an entry.
+    const macs = [...dhcp.map(({ mac }) => mac), ...(forcedStarts?.at(-1)?.macs ?? [])];
+    const entries = view.held.flatMap((held) =>
+      this.#options.book
+        .usersOf(held)
+        .filter((other) => other.id !== id && other.state === 'unknown')
+        .flatMap((former) => former.dhcp.filter((entry) => includes([held], entry) && macs.includes(entry.mac))),
+    );
+    return entries.reduce(withPossibleLease, record);
   }
 
   #isNeedless(record: VmRecord): boolean {

@@ -24,7 +24,10 @@ export class Renewals {
       if (!first.has(addressKeyOf(entry))) first.set(addressKeyOf(entry), expiry);
       return first.get(addressKeyOf(entry)) !== expiry;
     });
-    return retired.filter((address) => isLeased(address) && renewed.some((entry) => competes(entry, address)));
+    const givenUp = retired.filter((address) => isLeased(address) && renewed.some((entry) => competes(entry, address)));
+    // An address stays retired while it is offered under the VM's former ID, and the guest may lease it after this renewal.
+    if (givenUp.length > 0) this.#first.delete(retired);
+    return givenUp;
   }
 }
 

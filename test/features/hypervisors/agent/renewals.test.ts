@@ -32,6 +32,15 @@ describe('a retired address', () => {
     assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
   });
 
+  it('a renewal counts only once, so an address that stays retired needs another', () => {
+    const renewals = new Renewals();
+    const record = recordOf(OLD);
+    renewals.givenUp(record, leases('1'));
+    assert.deepEqual(renewals.givenUp(record, leases('2')), [OLD]);
+    assert.deepEqual(renewals.givenUp(record, leases('2')), []);
+    assert.deepEqual(renewals.givenUp(record, leases('3')), [OLD]);
+  });
+
   it('no renewal frees an address that this host has never served, because the guest may have configured it itself', () => {
     const renewals = new Renewals();
     const record = recordOf(OLD, { vrf: 'default', ip: '10.0.0.3' });

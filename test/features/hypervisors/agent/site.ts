@@ -19,6 +19,14 @@ const log = { info: () => undefined, warn: () => undefined };
 
 export const macOf = (number: number) => `52:54:00:00:00:${number.toString(16).padStart(2, '0')}`;
 
+/** A table that accepts all rules, for tests that read them from the port filter. */
+export const NO_KERNEL: FilterTable = {
+  readPorts: async () => [],
+  write: async () => {},
+  takeUses: async () => [],
+  remove: async () => {},
+};
+
 /** Writes the real files, and does not mind that no dnsmasq reads them. A hook would otherwise refuse each start. */
 export async function withoutProcess({ dnsmasq: dir }: Binding): Promise<Dnsmasq> {
   const dnsmasq = await Dnsmasq.open(dir);

@@ -5,15 +5,9 @@ import type { Binding } from '../../../../../src/features/hypervisors/agent/sett
 import { checkKeepDhcp } from '../../../../../src/cli/doctor/keep-dhcp.ts';
 import { eventually } from '../../../../support/until.ts';
 import { startLan } from '../service.ts';
-import { Hypervisor, macOf, withoutProcess } from '../site.ts';
+import { Hypervisor, macOf, NO_KERNEL, withoutProcess } from '../site.ts';
 
 const OFFICE = { name: 'office', cidr: '10.1.0.0/24', gateway: '10.1.0.1', ranges: ['10.1.0.100-10.1.0.199'] };
-const NO_KERNEL = {
-  readPorts: async () => [],
-  write: async () => {},
-  takeUses: async () => [],
-  remove: async () => {},
-};
 
 /** The VM vm1 has 10.1.0.37. */
 async function startOffice(t: TestContext) {
