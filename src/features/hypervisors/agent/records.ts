@@ -48,8 +48,8 @@ export class Records {
     for (const saved of folder.readVms()) {
       const resumed = hasHypervisor ? withoutRemovedNics(saved) : saved;
       const record = this.follow(saved, withEntries(isLive(saved) ? resumed : onlyGuarded(resumed), now()));
-      // Attempts are not saved. A stopped VM without addresses may have had one, even if its record also has holds or images.
-      const mayBeAttempt = saved.state === 'stopped' && saved.view.vm.nics.length === 0;
+      // Attempts are not saved. A VM without addresses may have had one, even if its record also has holds, images, or a former guest.
+      const mayBeAttempt = (saved.state === 'stopped' || isLive(saved)) && saved.view.vm.nics.length === 0;
       if (mayBeAttempt || isEmptyRecord(saved)) this.attempts.add(saved.id);
       this.#records.set(record.id, record);
       book.changeVm(undefined, record);

@@ -52,28 +52,31 @@ describe('a new transient domain whose start gets no answer', () => {
     assert.equal(await hv1.start(2, xmlOf(2, [1])), IP);
   });
 
-  it('an agent that was killed during a start releases the VM, even if the service stores it only after its last hold has ended', async (t) => {
-    const { admin, hv1 } = await start(t);
-    const heldCount = async () => (await admin.hosts.get('hv1')).held_addresses;
-    hv1.transient.add(1);
-    await hv1.start(1);
-    await hv1.reconciled();
-    hv1.stopLibvirtd();
-    await admin.vms.delete(uuidOf(1));
-    await eventually(() => assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.isReleased, true));
-    await hv1.stop(1, 'Destroyed', undefined);
-    await hv1.hv.agent.records.beginAttempt(uuidOf(1));
-    await hv1.stopAgent();
-    assert.equal(await heldCount(), 1);
+  for (const stop of ['seen', 'missed'] as const) {
+    it(`an agent that was killed during a start releases the VM, even if the service stores it only after its last hold has ended (the former guest's stop was ${stop})`, async (t) => {
+      const { admin, hv1 } = await start(t);
+      const heldCount = async () => (await admin.hosts.get('hv1')).held_addresses;
+      hv1.transient.add(1);
+      await hv1.start(1);
+      await hv1.reconciled();
+      hv1.stopLibvirtd();
+      await admin.vms.delete(uuidOf(1));
+      await eventually(() => assert.equal(hv1.hv.agent.vms.get(uuidOf(1))?.isReleased, true));
+      await hv1.stop(1, 'Destroyed', undefined);
+      if (stop === 'missed') await hv1.hv.agent.vms.running(uuidOf(1));
+      await hv1.hv.agent.records.beginAttempt(uuidOf(1));
+      await hv1.stopAgent();
+      assert.equal(await heldCount(), 1);
 
-    hv1.startLibvirtd();
-    await hv1.startAgent();
-    await hv1.reconciled();
-    await eventually(async () => assert.equal(await heldCount(), 0));
-    await hv1.reconciled();
-    await admin.hosts.declareVm('hv1', uuidOf(1), { reason: 'start', nics: [{ mac: macOf(1), networks: ['lan'] }] });
-    await eventually(() => assert.rejects(admin.vms.get(uuidOf(1)), { code: 'allocation_not_found' }));
-  });
+      hv1.startLibvirtd();
+      await hv1.startAgent();
+      await hv1.reconciled();
+      await eventually(async () => assert.equal(await heldCount(), 0));
+      await hv1.reconciled();
+      await admin.hosts.declareVm('hv1', uuidOf(1), { reason: 'start', nics: [{ mac: macOf(1), networks: ['lan'] }] });
+      await eventually(() => assert.rejects(admin.vms.get(uuidOf(1)), { code: 'allocation_not_found' }));
+    });
+  }
 
   it('the agent keeps no record of a new transient libvirt domain whose start the service has refused', async (t) => {
     const { hv1 } = await start(t);
