@@ -1,3 +1,4 @@
+import type { MissingVm } from '../../../api/schemas/hosts.ts';
 import { describeDisputedHold } from '../../../api/wording/hold-words.ts';
 import { isReturned } from '../../../core/pool/allocation/epoch.ts';
 import { isOfGuest } from '../../../core/pool/owner/link.ts';
@@ -29,9 +30,14 @@ function reportOn(hosts: HostTable, host: string, { id }: HeldAddress): StoredKe
   return hosts.all.get(host)?.report.kept?.find((each) => each.id === id);
 }
 
+function missingOn(hosts: HostTable, host: string, { owner }: HeldAddress): MissingVm | undefined {
+  return hosts.all.get(host)?.report.missing?.find(({ vm_id }) => isSameVm(vm_id, owner.vm_id));
+}
+
 /**
  * Names the guests, snapshots, and missing domains of a host whose holds keep another host from registering an address after a restore.
- * Neither agent knows both sides. If both VMs are on one host, its agent gives this advice itself, except for unchecked holds.
+ * Neither agent knows both sides. If both VMs are on one host, its agent gives this advice itself, except for unchecked holds and
+ * missing domains.
  */
 export function disputedHoldProblems(hosts: HostTable, host: string, networks: readonly Network[]): string[] {
   if (!hosts.hasDisputes) return [];
@@ -40,7 +46,8 @@ export function disputedHoldProblems(hosts: HostTable, host: string, networks: r
     const cause = describeLastingHold(hosts, host, held);
     if (cause === undefined) return [];
     const { network, offset, owner } = held;
-    const isExplainedBy = (claimant: string) => claimant === host && keptBy(hosts, host, held) !== 'unchecked';
+    const isExplainedBy = (claimant: string) =>
+      claimant === host && keptBy(hosts, host, held) !== 'unchecked' && !missingOn(hosts, host, held);
     const dispute = hostDisputesIn(hosts, network, { addresses: [network.origin + offset] }).find(
       (each) => each.offset === offset && !isExplainedBy(each.host) && !isSameVm(each.vm_id, owner.vm_id),
     );
@@ -54,16 +61,16 @@ function describeLastingHold(hosts: HostTable, host: string, held: HeldAddress):
   const { vm_id } = held.owner;
   const kept = reportOn(hosts, host, held);
   if (!kept || kept.by === 'migration') return undefined;
-  if (kept.by !== 'unchecked') return describeDisputedHold(vm_id, kept.name);
 
-  // A hold stays unchecked for as long as its domain is missing.
-  const missing = hosts.all.get(host)?.report.missing?.find((each) => isSameVm(each.vm_id, vm_id));
+  // While a domain is missing, its hold is never checked, and nobody can restart it or delete its snapshots.
+  const missing = missingOn(hosts, host, held);
   if (missing) return `it is held for VM ${vm_id}, which is missing on ${host}. ${missing.remedy}`;
+  if (kept.by !== 'unchecked') return describeDisputedHold(vm_id, kept.name);
 
   // A Proxmox node also keeps the hold of a guest without the hookscript until the guest's new node has registered it. That node may be
   // dead, lack an agent, or be refused because of the dispute.
-  const inventory = hosts.inventories.get(host);
-  if (!inventory || inventory.guestWith(vm_id)?.host === host) return undefined;
+  const guests = hosts.inventories.get(host)?.guests.filter((each) => isSameVm(each.vm_id, vm_id));
+  if (!guests || (guests.length > 0 && guests.every((each) => each.host === host))) return undefined;
   return `it is held for VM ${vm_id}, whose guest may use it on another node. Stop that guest and move it to ${host}, or destroy it`;
 }
 
@@ -82,7 +89,7 @@ export function possiblyRunningOn(hosts: HostTable, held: HeldAddress): string[]
   return held.hosts.filter((host) => {
     const by = keptBy(hosts, host, held);
     if (by !== 'unchecked') return by !== 'saved' && by !== 'snapshot';
-    return !hosts.all.get(host)?.report.missing?.some(({ vm_id }) => isSameVm(vm_id, held.owner.vm_id));
+    return !missingOn(hosts, host, held);
   });
 }
 

@@ -306,8 +306,16 @@ describe('a disputed address that is held for a running guest of another host', 
     const kept = (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' as const }));
     await hv1.report({ kept });
     assert.equal(await problems(), '');
-    await hv1.report({ kept, missing: [{ vm_id: 'vm1', remedy: 'Run forget vm1' }] });
-    assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*held for VM vm1, .*missing.*Run forget vm1/);
+    for (const by of ['unchecked', 'saved', 'snapshot'] as const) {
+      const missing = [{ vm_id: 'vm1', remedy: 'Run forget vm1' }];
+      await hv1.report({ kept: kept.map(({ id }) => ({ id, by })), missing });
+      assert.match(await problems(), /hv2 cannot register 10\.9\.0\.2 .*held for VM vm1, .*missing.*Run forget vm1/);
+    }
+
+    // A Proxmox guest is not on another node just because its node also has a copy of it.
+    const guest = { vm_id: 'vm1', kind: 'VM', name: 'web', host: 'hv1' } as const;
+    await hv1.report({ kept, inventory: ['100', '101'].map((vmid) => ({ ...guest, vmid })) });
+    assert.equal(await problems(), '');
 
     await hv1.confirm(1);
     assert.equal(await problems(), '');
