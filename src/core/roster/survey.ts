@@ -7,7 +7,7 @@ import type { Attributes } from '../pool/allocation/attributes.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
 import { type GuestProgram, type HostReporter, type ReporterKey, reporterKeyOf, SITE_REALM } from './events.ts';
-import { isTokenRealm, tenantRealm } from './realm.ts';
+import { isTokenRealm, tenantOfRealm, tenantRealm } from './realm.ts';
 import type { Roster } from './roster.ts';
 
 /** A host that has had no address for this long is not awaited. */
@@ -129,12 +129,16 @@ export function coversReporter(
   return isTokenRealm(realm) && reporter.networks?.every((id) => networks?.includes(id)) === true;
 }
 
-function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
+function surveyNetwork({ roster, agents, tenants }: RosterSite, network: Network) {
   const isServed = agents.isServed(network.id);
+  const tenant = tenants.nameOf(network);
   const programsByHost = new Map<string, Set<GuestProgram>>();
   const found = { address: false, host: false, unofferedVm: false };
   const add = (host: string, program: GuestProgram) =>
     programsByHost.getOrInsertComputed(host, () => new Set()).add(program);
+  // A tenant's host offers nothing in the networks of others, even if it has the name of a host there.
+  const hasReporter = (host: string) =>
+    roster.ofHost(host).some(({ realm }) => (tenantOfRealm(realm) ?? tenant) === tenant);
 
   for (const allocation of network.allocations()) {
     const { vm_id, attributes } = allocation;
@@ -146,12 +150,12 @@ function surveyNetwork({ roster, agents }: RosterSite, network: Network) {
     if (attached.length > 0) {
       for (const name of attached) add(name, 'cni');
     } else if (host === undefined || agents.all.has(host)) {
-      const isOffered = host !== undefined && roster.ofHost(host).length > 0;
+      const isOffered = host !== undefined && hasReporter(host);
       found.unofferedVm ||= vm_id !== '' && !floating && !isOffered;
     } else if (!isServed || isStartedByScript({ network, allocation })) {
       add(host, guestProgramOf(attributes));
       // A retired host is never awaited, although plain requests may have used it since.
-      found.unofferedVm ||= roster.isUsedSinceRetirement(host, allocation) && roster.ofHost(host).length === 0;
+      found.unofferedVm ||= roster.isUsedSinceRetirement(host, allocation) && !hasReporter(host);
     }
   }
 

@@ -82,6 +82,16 @@ describe('a retired host', () => {
     await site.restore([...site.events]);
     assert.equal(await site.call('hv1', 'new'), undefined);
   });
+
+  it("the site's network waits for its plain requests, even if a tenant has a host of that name", async () => {
+    const { site, ofAcme } = await siteWithTenant();
+    await site.app.hostWait.retire(ADMIN, 'hv2');
+    await ofAcme('hv2', 'new');
+    site.pass(1000);
+    await site.allocate('plain', { host: 'hv2' });
+    await site.restore([...site.events]);
+    assert.equal(await site.call('hv1', 'new'), PENDING);
+  });
 });
 
 describe("a host's own token", () => {
