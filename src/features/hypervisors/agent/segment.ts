@@ -83,10 +83,9 @@ export class Segment {
     return this.#dnsmasq.coverage;
   }
 
-  /** The CIDRs of the networks in which a running dnsmasq can answer. */
+  /** The CIDRs of the networks in which a running dnsmasq can answer DHCP requests. */
   get answered(): string[] {
-    const { isRunning, unreached } = this.#dnsmasq;
-    return isRunning ? this.#networks.flatMap(({ cidr }) => (unreached.includes(cidr) ? [] : cidr)) : [];
+    return this.#dnsmasq.isRunning ? this.#networks.flatMap(({ cidr }) => (this.#lacksDhcp(cidr) ? [] : cidr)) : [];
   }
 
   /** Whether the configuration file for dnsmasq has not been written yet. */
@@ -167,11 +166,16 @@ export class Segment {
     return (await this.#sync(entries)) ?? this.#unreachedFailure(entries);
   }
 
-  /** Returns undefined unless dnsmasq has answered in none of a NIC's networks. */
+  /** Returns undefined unless dnsmasq serves DHCP in none of a NIC's networks. */
   #unreachedFailure(entries: readonly DhcpEntry[]): DhcpFailure | undefined {
     const [first] = entries;
-    if (!first || !entries.every(({ network }) => this.#dnsmasq.unreached.includes(network))) return undefined;
+    if (!first || !entries.every(({ network }) => this.#lacksDhcp(network))) return undefined;
     return { text: this.#dnsmasq.whyUnreached(first.network), isTransient: true };
+  }
+
+  /** A closed DNS socket must not refuse a start: the guest gets its lease, and the address of its tap makes dnsmasq listen again. */
+  #lacksDhcp(cidr: string): boolean {
+    return this.#dnsmasq.unreached.includes(cidr) && !this.#dnsmasq.withoutDns.includes(cidr);
   }
 
   /** Waits for a new pass. @returns why a NIC's entries are not served, apart from a missing address of the bridge */

@@ -38,6 +38,7 @@ import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from '../../../base/linux/own-addresses.ts';
 import { allowsLabels } from './lease-labels.ts';
 import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
+import { Listeners, REOPEN_COMMAND } from './listeners.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
@@ -55,11 +56,16 @@ interface Server {
   readonly answer: Buffer;
 }
 
+interface FailedQuery {
+  readonly ip: string;
+  readonly error: NodeJS.ErrnoException;
+}
+
 /** The results of one query in each subnet in which this host has an address. */
 interface Answers {
   readonly servers: readonly Server[];
-  /** The errors of the other queries, by CIDR. */
-  readonly errors: ReadonlyMap<string, NodeJS.ErrnoException>;
+  /** The addresses and errors of the other queries, by CIDR. */
+  readonly errors: ReadonlyMap<string, FailedQuery>;
 }
 
 const NO_ANSWERS: Answers = { servers: [], errors: new Map() };
@@ -86,6 +92,7 @@ export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
   readonly #files: Files;
   readonly #localNames: LocalNames;
+  readonly #listeners = new Listeners();
   readonly #own: OwnSettings;
   readonly #pidFile: string;
   readonly #leasesFile: string;
@@ -104,6 +111,7 @@ export class Dnsmasq {
   /** A subnet in which dnsmasq answered at its last confirmation. */
   #answeredIn: DnsmasqSubnet | undefined;
   #unreached: readonly Cidr[] = [];
+  #withoutDns: readonly string[] = [];
   #queryErrors = NO_ANSWERS.errors;
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
@@ -186,15 +194,27 @@ export class Dnsmasq {
     return this.#unreached.map(formatCidr);
   }
 
+  /** The {@link unreached} subnets in which dnsmasq has only closed its DNS socket, and still serves DHCP; see {@link ./listeners.ts}. */
+  get withoutDns(): readonly string[] {
+    return this.#withoutDns;
+  }
+
   /** Returns the cause and the remedy for a subnet that is {@link unreached}. */
   whyUnreached(cidr: string): string {
-    const error = this.#queryErrors.get(cidr);
-    if (error && error.code !== 'ECONNREFUSED') {
+    const query = this.#queryErrors.get(cidr);
+    const cause = `dnsmasq does not listen on an address in ${cidr}`;
+    if (!query) return `${cause}, because this host has none. Give the bridge an address in that network`;
+
+    const { ip, error } = query;
+    if (error.code !== 'ECONNREFUSED') {
       return `Cannot query dnsmasq in ${cidr} (${error.message}). If that lasts, check that no firewall or routing rule rejects UDP port 53`;
     }
-    const remedy =
-      'Give the bridge an address in that network, and start dnsmasq with --interface=BRIDGE and with DNS on';
-    return `dnsmasq does not listen on an address in ${cidr}. ${remedy}`;
+    if (this.#withoutDns.includes(cidr)) {
+      const remedy = `Unless a firewall rejects UDP port 53, make dnsmasq listen again with: ${REOPEN_COMMAND}`;
+      return `dnsmasq has stopped listening on ${ip}, so guests in ${cidr} get no DNS. ${remedy}`;
+    }
+    const remedy = `Start dnsmasq with --interface=BRIDGE and with DNS on. If it already runs that way, run: ${REOPEN_COMMAND}`;
+    return `${cause}: ${ip} refuses DNS queries. ${remedy}`;
   }
 
   /** Returns, for each subnet, what this host still needs in order to serve all of it. */
@@ -295,6 +315,7 @@ export class Dnsmasq {
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
       this.#unreached = [];
+      this.#withoutDns = [];
       this.#staticConflicts = [];
       this.#isServing = false;
       return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${this.#howToStart()}`;
@@ -417,6 +438,11 @@ export class Dnsmasq {
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     if (unanswered.length > 0 && hasEnded()) return false;
     this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
+    this.#withoutDns = this.unreached.filter((cidr) => {
+      const query = errors.get(cidr);
+      return query?.error.code === 'ECONNREFUSED' && this.#listeners.hasAnswered(cidr, pid, query.ip);
+    });
+    for (const { cidr, ip } of servers) this.#listeners.noteAnswer(formatCidr(cidr), pid, ip);
     this.#queryErrors = errors;
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
 
@@ -508,14 +534,14 @@ async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> 
 /** Queries dnsmasq in each subnet. Of two subnets with the same CIDR, only the last is used. */
 async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Answers> {
   const servers: Server[] = [];
-  const errors = new Map<string, NodeJS.ErrnoException>();
+  const errors = new Map<string, FailedQuery>();
   for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
     const { cidr } = subnet;
     const ip = (await ownGatewayOf(subnet)) ?? (await localAddressIn(cidr));
     if (ip === undefined) continue;
     const answer = await roundTrip(ip, waitMs);
     if (Buffer.isBuffer(answer)) servers.push({ cidr, ip, answer });
-    else errors.set(formatCidr(cidr), answer);
+    else errors.set(formatCidr(cidr), { ip, error: answer });
   }
   return { servers, errors };
 }

@@ -18,6 +18,7 @@ function booting(t: TestContext, problem?: string) {
     conflicts: [],
     unwritten: [],
     unreached: [ENTRY.network],
+    withoutDns: [],
     whyUnreached,
     isServing: true,
     sync,

@@ -83,6 +83,21 @@ export class Host {
   }
 }
 
+/**
+ * Lines of shell after which dnsmasq has no DNS socket on an IPv4 address that the host has. In practice, a race with the deletion of an
+ * interface causes this. Here, dnsmasq misses the return of the address, because its netlink socket overflows.
+ *
+ * @param address with its prefix length
+ */
+export function closeDnsSocket(pidFile: string, device: string, address: string): string {
+  return `ip address del ${address} dev ${device}
+    while ss -uln | grep -F ${address.split('/')[0]}:53 > /dev/null; do sleep 0.1; done
+    kill -STOP $(cat ${pidFile})
+    seq -f 'route add blackhole 192.0.2.1 table 99 metric %g' 2000 | ip -batch -; ip route flush table 99
+    ip address add ${address} dev ${device}
+    kill -CONT $(cat ${pidFile})`;
+}
+
 /** Reads the output of `env`. */
 export function variablesIn(text: string): Record<string, string> {
   return Object.fromEntries([...text.matchAll(/^(\w+)=(.*)$/gm)].map(([, name = '', value = '']) => [name, value]));

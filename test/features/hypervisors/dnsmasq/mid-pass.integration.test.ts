@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { compiled } from '../../../support/bundle.ts';
 import { quoted } from '../../../support/programs/machine.ts';
-import { Host, missingHost } from './host.ts';
+import { closeDnsSocket, Host, missingHost } from './host.ts';
 
 const SCRIPT = fileURLToPath(new URL('mid-pass.ts', import.meta.url));
 
@@ -30,6 +30,23 @@ describe('a sync that waits for dnsmasq', { skip: missingHost() }, () => {
     const { problem, unreached } = await sync(t, { beforePass });
     assert.equal(problem, undefined);
     assert.match(unreached.join(), /^Cannot query dnsmasq in 10\.88\.0\.0\/24 \(connect EACCES/);
+  });
+
+  it('a dnsmasq that has closed its DNS socket is reported with the command that opens it again', async (t) => {
+    const beforePass = closeDnsSocket('/var/lib/dnsmasq/pid', 'eth0', '10.88.0.1/24');
+    const [fault] = (await sync(t, { beforePass })).unreached;
+    assert.match(fault, /^dnsmasq has stopped listening on 10\.88\.0\.1,/);
+
+    const remedy = `${fault.split('with: ')[1]}; until ss -uln | grep -F 10.88.0.1:53; do sleep 0.1; done`;
+    assert.deepEqual(await sync(t, { beforePass: `${beforePass}; ${remedy}` }), { unreached: [] });
+  });
+
+  it('a missing address is told from one on an interface that dnsmasq does not serve', async (t) => {
+    const remove = 'ip address del 10.88.0.1/24 dev eth0; while ss -uln | grep -F 10.88.0.1:53; do sleep 0.1; done';
+    assert.match((await sync(t, { beforePass: remove })).unreached.join(), /because this host has none/);
+
+    const move = `${remove}; ip link add br1 up type bridge; ip address add 10.88.0.1/24 dev br1`;
+    assert.match((await sync(t, { beforePass: move })).unreached.join(), /10\.88\.0\.1 refuses DNS queries/);
   });
 
   it('a dnsmasq that dies during a sync is reported as not running, and not as lacking an address', async (t) => {

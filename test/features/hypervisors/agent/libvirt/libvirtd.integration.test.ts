@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { type Hypervisor, missingHypervisor, nicXml } from '../../../../support/programs/hypervisor.ts';
 import { quoted } from '../../../../support/programs/machine.ts';
 import { until } from '../../../../support/until.ts';
+import { closeDnsSocket } from '../../dnsmasq/host.ts';
 import { crash, definitionOf, eject, HOOK, libvirtStatus, reconciled, Site, startAgent, startDnsmasq } from './site.ts';
 import { macOf, uuidOf } from './xml.ts';
 
@@ -158,6 +159,17 @@ describe('libvirt with the hook', { skip: missingHypervisor() }, () => {
     await hv2.run('virsh start --paused vm16');
     assert.equal(await hv2.lease('br0', macOf(16)), ips[0]);
     await remove(hv2, 16);
+  });
+
+  it('a new VM starts although dnsmasq has closed its DNS socket, and its tap makes dnsmasq listen again', async () => {
+    await boot(50, inNetwork('small', 50));
+    await remove(hv1, 50);
+    await hv1.run(closeDnsSocket('/var/lib/small/pid', 'small0', '10.89.0.1/29'));
+
+    const ips = await boot(51, inNetwork('small', 51));
+    await hv1.machine.until('ss -uln | grep -F 10.89.0.1:53');
+    assert.equal(await hv1.lease('small0', macOf(51)), ips[0]);
+    await remove(hv1, 51);
   });
 
   it('the libvirt hook refuses to start a domain that belongs to another host, unless the start is forced', async () => {
