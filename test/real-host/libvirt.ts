@@ -39,11 +39,12 @@ export async function define(
   await host.run('virsh define domain.xml');
 }
 
-/** The address that the guest of `vmN` gets. */
+/** The address that the guest of `vmN` gets. The port has no IPv6 address, whose removal can make dnsmasq close its DNS sockets. */
 export async function lease(host: HostShell, number: number, bridge: string): Promise<string> {
   await host.write('print-lease', '#!/bin/sh\n[ "$1" != bound ] || echo "$ip"\n');
   const output = await host.run(`chmod +x print-lease; unshare --net sh -ec '
     ip link add client address ${mac(number)} up type veth peer name port netns 1
+    nsenter --target 1 --net ip link set port addrgenmode none
     nsenter --target 1 --net ip link set port master ${bridge} up
     busybox udhcpc -q -n -f -t 30 -T 1 -i client -s ./print-lease; ip link delete client'`);
   return output.trim();
