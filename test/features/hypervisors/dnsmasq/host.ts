@@ -90,12 +90,15 @@ export class Host {
  * @param address with its prefix length
  */
 export function closeDnsSocket(pidFile: string, device: string, address: string): string {
+  // The multicast groups of dnsmasq, and the size of the queue. Further events are lost until that is empty.
+  const HAS_QUEUED_EVENTS = ' 00000550 [1-9]';
   return `ip address del ${address} dev ${device}
     while ss -uln | grep -F ${address.split('/')[0]}:53 > /dev/null; do sleep 0.1; done
     kill -STOP $(cat ${pidFile})
     seq -f 'route add blackhole 192.0.2.1 table 99 metric %g' 2000 | ip -batch -; ip route flush table 99
     ip address add ${address} dev ${device}
-    kill -CONT $(cat ${pidFile})`;
+    kill -CONT $(cat ${pidFile})
+    while grep -qE '${HAS_QUEUED_EVENTS}' /proc/net/netlink; do sleep 0.1; done`;
 }
 
 /** Reads the output of `env`. */
