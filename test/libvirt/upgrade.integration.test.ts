@@ -30,7 +30,7 @@ const ORIGINS = [
     version: '0.1.0',
     folder: () => cached('release-568267cc'),
     keepsAgentsRunning: false,
-    complaints: /^Hooks: .*outdated.*\nAgent: [^]*\ndnsmasq: .*host names/,
+    complaints: /^(?:Hooks: .*outdated.*\n)+Agent: [^]*\ndnsmasq: .*host names/,
   },
 ];
 
