@@ -173,7 +173,7 @@ export class Segment {
     return { text: this.#dnsmasq.whyUnreached(first.network), isTransient: true };
   }
 
-  /** A closed DNS socket must not refuse a start: the guest gets its lease, and the address of its tap makes dnsmasq listen again. */
+  /** A closed DNS socket must not refuse a start: the guest gets its lease, and an IPv6 address on its tap makes dnsmasq listen again. */
   #lacksDhcp(cidr: string): boolean {
     return this.#dnsmasq.unreached.includes(cidr) && !this.#dnsmasq.withoutDns.includes(cidr);
   }

@@ -4,6 +4,7 @@ import { formatAddress, parseAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, firstHost } from '../../../base/net/cidr.ts';
 import { readIfExists } from './folder.ts';
 import { readOwnAddresses } from '../../../base/linux/own-addresses.ts';
+import { sleep } from '../../../base/timing/retry.ts';
 import { type DnsmasqLease, releaseOf } from './leases.ts';
 
 // Sends DNS queries and DHCP releases to dnsmasq. Every datagram goes to an address of this host.
@@ -15,6 +16,7 @@ const QUERY = Buffer.from('\0\x01\0\0\0\x01\0\0\0\0\0\0\x07version\x04bind\0\0\x
 
 /** An upper bound on the requests that fit into dnsmasq's DHCP sockets with the kernel's default buffers. */
 const MAX_QUEUED = 512;
+const POLL_MS = 5;
 
 /** dnsmasq has not answered in time. It may only be busy. */
 export class NoAnswer extends Error {}
@@ -77,6 +79,31 @@ export async function roundTrip(serverIp: string, waitMs = ANSWER_MS): Promise<B
   }
 }
 
+/** Waits until dnsmasq has handled all earlier signals and changes, whether or not its DNS socket is open. @throws NoAnswer */
+export async function barrier(serverIp: string): Promise<void> {
+  const answer = await roundTrip(serverIp);
+  if (!Buffer.isBuffer(answer) && answer.code === 'ECONNREFUSED') await dhcpBarrier(serverIp);
+}
+
+/**
+ * Replaces {@link roundTrip} for a dnsmasq without a DNS socket. It sends one byte to the DHCP port, and waits until dnsmasq has read and
+ * discarded it. dnsmasq handles signals and changed files before DHCP requests too.
+ *
+ * @throws NoAnswer
+ */
+export async function dhcpBarrier(serverIp: string, waitMs = ANSWER_MS): Promise<void> {
+  await send(serverIp, serverIp.includes(':') ? 547 : 67, Buffer.alloc(1));
+
+  const timeout = AbortSignal.timeout(waitMs);
+  while (isDhcpQueued()) {
+    if (timeout.aborted) {
+      const remedy = 'Check that no DHCP server on this host is stopped or overloaded';
+      throw new NoAnswer(`dnsmasq refuses DNS queries on ${serverIp}, and DHCP requests stay unread. ${remedy}`);
+    }
+    await sleep(POLL_MS);
+  }
+}
+
 /** Before version 2.88, dnsmasq forgets a name only when it reloads. @param answer from {@link roundTrip} */
 export function keepsOldNames(answer: Buffer): boolean {
   return versionIn(answer) < 88;
@@ -106,7 +133,11 @@ function isDhcpQueued(): boolean {
 /** Sends a DHCP release on behalf of a lease's client. @param serverIp the address of dnsmasq in the lease's subnet */
 export async function sendDhcpRelease(lease: DnsmasqLease, serverIp: string): Promise<void> {
   const { port, message } = releaseOf(lease, serverIp);
-  await connected(serverIp, port, (socket) => {
+  await send(serverIp, port, message);
+}
+
+async function send(ip: string, port: number, message: Buffer): Promise<void> {
+  await connected(ip, port, (socket) => {
     return new Promise<void>((resolve, reject) => socket.send(message, (error) => (error ? reject(error) : resolve())));
   });
 }

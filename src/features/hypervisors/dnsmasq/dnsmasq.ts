@@ -22,6 +22,8 @@ import {
   systemConfiguration,
 } from './configuration.ts';
 import {
+  barrier,
+  dhcpBarrier,
   drainDhcp,
   hasTentativeAddress,
   isIn,
@@ -57,6 +59,7 @@ interface Server {
 }
 
 interface FailedQuery {
+  readonly cidr: Cidr;
   readonly ip: string;
   readonly error: NodeJS.ErrnoException;
 }
@@ -438,10 +441,8 @@ export class Dnsmasq {
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     if (unanswered.length > 0 && hasEnded()) return false;
     this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
-    this.#withoutDns = this.unreached.filter((cidr) => {
-      const query = errors.get(cidr);
-      return query?.error.code === 'ECONNREFUSED' && this.#listeners.hasAnswered(cidr, pid, query.ip);
-    });
+    const closed = refusedIn(errors).filter(({ cidr, ip }) => this.#listeners.hasAnswered(formatCidr(cidr), pid, ip));
+    this.#withoutDns = this.unreached.filter((text) => closed.some(({ cidr }) => formatCidr(cidr) === text));
     for (const { cidr, ip } of servers) this.#listeners.noteAnswer(formatCidr(cidr), pid, ip);
     this.#queryErrors = errors;
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
@@ -452,22 +453,30 @@ export class Dnsmasq {
       this.#localNames.distrust();
       if (this.#hasDroppedName && keepsOldNames(first.answer)) this.#reload(pid);
       await drainDhcp(first.ip);
-
-      const stale = await this.#staleLeases(first.ip);
-      for (const lease of stale) {
-        const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
-        if (!server) continue;
-        await sendDhcpRelease(lease, server.ip);
-        await roundTrip(server.ip); // so that the socket of dnsmasq cannot overflow
-      }
-      // dnsmasq answers a query before it handles a release that has arrived at the same time.
-      if (stale.length > 0) await roundTrip(first.ip);
     }
+    await this.#releaseStaleLeases([...servers, ...closed]);
 
-    for (const ip of this.#changed.keys()) if (!unanswered.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
+    const withoutDhcp = unanswered.filter((cidr) => !closed.some((query) => query.cidr === cidr));
+    for (const ip of this.#changed.keys()) if (!withoutDhcp.some((cidr) => isIn(cidr, ip))) this.#changed.delete(ip);
     this.#formerSubnets = subnets;
     this.#isSettled = unanswered.length === 0;
     return true;
+  }
+
+  /** @param servers the addresses on which dnsmasq serves DHCP */
+  async #releaseStaleLeases(servers: readonly Pick<Server, 'cidr' | 'ip'>[]): Promise<void> {
+    const [first] = servers;
+    if (!first) return;
+
+    const stale = await this.#staleLeases(first.ip);
+    for (const lease of stale) {
+      const server = servers.find(({ cidr }) => isIn(cidr, lease.ip));
+      if (!server) continue;
+      await sendDhcpRelease(lease, server.ip);
+      await barrier(server.ip); // so that the socket of dnsmasq cannot overflow
+    }
+    // dnsmasq answers a query before it handles a release that has arrived at the same time.
+    if (stale.length > 0) await barrier(first.ip);
   }
 
   /**
@@ -477,7 +486,7 @@ export class Dnsmasq {
   async #staleLeases(server: string): Promise<DnsmasqLease[]> {
     // dnsmasq rewrites the file in place, so one read may miss leases.
     const first = this.#readLeases();
-    await roundTrip(server);
+    await barrier(server);
     const stale = new Map<string, DnsmasqLease>();
     for (const [ip, mac] of this.#changed) if (mac !== undefined && !ip.includes(':')) stale.set(ip, { ip, mac });
     for (const lease of [...new Set([first, this.#readLeases()])].flatMap(({ leases }) => leases)) {
@@ -531,7 +540,10 @@ async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> 
   return single && localAddressIn(single);
 }
 
-/** Queries dnsmasq in each subnet. Of two subnets with the same CIDR, only the last is used. */
+/**
+ * Queries dnsmasq in each subnet. Of two subnets with the same CIDR, only the last is used. If dnsmasq refuses instead of answering, this
+ * still waits until it has read its files.
+ */
 async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Answers> {
   const servers: Server[] = [];
   const errors = new Map<string, FailedQuery>();
@@ -541,7 +553,14 @@ async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): 
     if (ip === undefined) continue;
     const answer = await roundTrip(ip, waitMs);
     if (Buffer.isBuffer(answer)) servers.push({ cidr, ip, answer });
-    else errors.set(formatCidr(cidr), { ip, error: answer });
+    else errors.set(formatCidr(cidr), { cidr, ip, error: answer });
   }
+
+  const [refused] = refusedIn(errors);
+  if (servers.length === 0 && refused) await dhcpBarrier(refused.ip, waitMs);
   return { servers, errors };
+}
+
+function refusedIn(errors: Answers['errors']): FailedQuery[] {
+  return [...errors.values()].filter(({ error }) => error.code === 'ECONNREFUSED');
 }

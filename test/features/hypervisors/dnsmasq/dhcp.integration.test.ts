@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { quoted } from '../../../support/programs/machine.ts';
-import { Host, missingHost, variablesIn } from './host.ts';
+import { closeDnsSocket, Host, missingHost, variablesIn } from './host.ts';
 
 const DIR = '/var/lib/dnsmasq';
 const SERVE = `ippool serve --network 10.88.0.0/24 --strategy lowest --sticky 0 --data data --dnsmasq ${DIR}`;
@@ -247,5 +247,17 @@ describe('ippool serve --dnsmasq', { skip: missingHost() }, () => {
     // A pass that was already waiting for dnsmasq delays the one that writes the file.
     await host.machine.until(`grep -r ${macOf(70)} ${DIR}/dhcp`);
     assert.equal((await discover(70)).ip, /10\.88\.0\.\d+/.exec(output)?.[0] ?? assert.fail(output));
+  });
+
+  it("ippool removes the former owner's lease although dnsmasq has closed its DNS socket, and leaves the new lease alone", async () => {
+    const ip = await allocate('former', 80);
+    assert.equal((await discover(80)).ip, ip);
+    await host.run(closeDnsSocket(`${DIR}/pid`, 'br0', '10.88.0.1/24'));
+
+    await release('former');
+    await allocate('next', 81, { ip }, /stopped listening/);
+    assert.equal((await discover(81)).ip, ip);
+    assert.match(await warningNow(), /stopped listening/);
+    assert.match(await host.run(`cat ${DIR}/leases`), new RegExp(macOf(81)));
   });
 });

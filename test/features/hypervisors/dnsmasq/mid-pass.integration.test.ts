@@ -61,4 +61,11 @@ describe('a sync that waits for dnsmasq', { skip: missingHost() }, () => {
       (until ss -uln | grep -E "^UNCONN +[1-9].*:53 "; do sleep 0.1; done; kill -9 $pid) > /dev/null 2>&1 &`;
     assert.match((await sync(t, { beforePass })).problem, /^dnsmasq is not running/);
   });
+
+  it('a sync waits for a stalled dnsmasq that has closed its DNS socket', async (t) => {
+    const beforePass = `${closeDnsSocket('/var/lib/dnsmasq/pid', 'eth0', '10.88.0.1/24')}
+      pid=$(cat /var/lib/dnsmasq/pid); kill -STOP $pid
+      (until ss -uln | grep -E "^UNCONN +[1-9].*:67 "; do sleep 0.1; done; kill -9 $pid) > /dev/null 2>&1 &`;
+    assert.match((await sync(t, { beforePass })).problem ?? 'confirmed', /^dnsmasq is not running/);
+  });
 });
