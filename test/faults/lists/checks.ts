@@ -214,10 +214,13 @@ export class Checks {
       const record = this.#recordOf(guest);
       assert.ok([record?.host, record?.migrating_to].includes(guest.host.name), `${guest.id} is not on its host`);
     }
-    for (const { vm_id, ip, network, migrating_to } of service.allocations) {
+    const migrating = service.allocations.filter(({ migrating_to }) => migrating_to);
+    for (const { vm_id, ip, network, migrating_to, floating } of service.allocations) {
       // Exception: a list releases no migrating VM, and none whose ID is in a list that covers its network.
       const isListed = running.some(({ id, host }) => id === vm_id && (host.listsOnly ?? network) === network);
-      assert.ok(isListed || migrating_to, `${ip} of ${vm_id} has leaked`);
+      // A floating address that a VM has got during its migration has no `migrating_to` of its own.
+      const movesWithVm = floating && migrating.some((each) => each.vm_id === vm_id && each.network === network);
+      assert.ok(isListed || migrating_to || movesWithVm, `${ip} of ${vm_id} has leaked`);
     }
   }
 
