@@ -5,9 +5,14 @@ import { copyOf, type Model, type Network, Refusal } from './state.ts';
 import { BINDINGS } from './steps.ts';
 import { addressFor, reservationAt } from './tables.ts';
 
-/** Returns the difference, unless exactly those networks are called full that refuse a new VM and are not meant to. */
-export function misjudgedFullness(model: Model, summary: Summary): string | undefined {
-  const expected = model.networks.filter((each) => isExhausted(model, each) && !isMeantToBeFull(each));
+/**
+ * Returns the difference, unless exactly those networks are called full that refuse a new VM and are not meant to.
+ *
+ * @param refusing the names of the networks that have refused a VM since the node's start. No run lasts a day, so none has lapsed.
+ */
+export function misjudgedFullness(model: Model, summary: Summary, refusing: ReadonlySet<string>): string | undefined {
+  const isWatched = (network: Network) => refusing.has(network.name) || !isMeantToBeFull(network);
+  const expected = model.networks.filter((each) => isExhausted(model, each) && isWatched(each));
   const found = networkAttention(summary).filter(({ kind }) => kind === 'networks_full');
   const count = found.reduce((sum, each) => sum + each.count, 0);
   const isNamed = ({ name }: Network) => found.some(({ problem }) => problem.startsWith(`Network ${name} `));

@@ -44,11 +44,12 @@ export async function runSeed(seed: number, storage: Storage): Promise<Set<strin
       pass(model, dice.oneIn(20, 25) ?? 1);
       await site.turnTo(model.now);
       readInputs(model, site);
-      const misjudged = misjudgedFullness(model, await site.ask('GET summary'));
+      const misjudged = misjudgedFullness(model, await site.ask('GET summary'), site.refusingNetworks);
       if (misjudged) throw new Error(misjudged);
       const step = await dice.pick(STEPS)(dice, model, site);
       if (!step) continue;
       const { isOk, body } = await site.send(step);
+      site.noteRefusals(step, body);
       const result = isOk ? (step.read?.(body) ?? []) : [step.codeOf?.(body) ?? body.code];
       log.push(
         `${model.now} s: ${step.route} ${JSON.stringify({ ...step.headers, ...step.body })} => ${result.join() || 'ok'}`,

@@ -31,7 +31,7 @@ export type Json = ReturnType<typeof JSON.parse>;
 export class Site {
   readonly #storage: Storage;
   readonly #random: Random;
-  readonly #nodes: { app: TestApp; store: Store }[] = [];
+  readonly #nodes: { app: TestApp; store: Store; refusing: Set<string> }[] = [];
   readonly #agent = new Agent({ keepAlive: true });
   readonly #server = createServer({ keepAliveTimeout: 0 }, (incoming, response) =>
     this.#nodes[this.#turn]!.app.handler(incoming, response),
@@ -59,7 +59,7 @@ export class Site {
     const storeOf = (reducers: Reducers) => (store = this.#storage.storeOf(reducers, node));
     const app = await createTestApp({ pool, random, searchOrigin, storeOf, hasNetbox: true });
     searchOrigin?.moveAll();
-    this.#nodes[node] = { app, store };
+    this.#nodes[node] = { app, store, refusing: new Set() };
   }
 
   /** Goes on to the next node, lets it catch up, and ends what has expired. @param now seconds since the start */
@@ -97,6 +97,23 @@ export class Site {
         })),
       ),
     };
+  }
+
+  /** The names of the networks that have refused a VM on the current node since its start. */
+  get refusingNetworks(): ReadonlySet<string> {
+    return this.#nodes[this.#turn]!.refusing;
+  }
+
+  /** Notes each network in which a call has found no address for a VM. */
+  noteRefusals(call: Call, response: Json): void {
+    const { app, refusing } = this.#nodes[this.#turn]!;
+    // An error of CNI does not name the network. If the call names several, an agent serves them, so their refusals do not matter.
+    if (response.details === 'pool_exhausted') refusing.add((call.body as Json).ipam.network[0]);
+
+    const errors: Json[] = response.results?.flatMap(({ error }: Json) => error ?? []) ?? [response];
+    for (const { code, details } of errors) {
+      if (code === 'pool_exhausted' && details.vm_id) refusing.add(app.pool.network(details.network).settings.name!);
+    }
   }
 
   async send({ route, body, headers }: Call): Promise<{ isOk: boolean; body: Json }> {
