@@ -100,6 +100,7 @@ export class Run {
   #crash(vm: Vm): void {
     this.site.steps.push(`${vm.id} crashes`);
     vm.state = 'stopped';
+    vm.hasCrashed = true;
   }
 
   async #releaseByHand(vm: Vm): Promise<void> {

@@ -32,12 +32,21 @@ export interface Vm {
   ip?: string;
   /** Whether its host has rebooted since the VM started, and runs the hook of 1.2.0. */
   isForgotten?: boolean;
+  /** Whether it has ended without a call of the hook, in a crash or a reboot. */
+  hasCrashed?: boolean;
   /** Whether it has come from another host. */
   hasMoved?: boolean;
   /** The host that still defines the VM after a migration. */
   formerHost?: string;
-  /** What each host has printed for the VM, and when. A host is removed once it has had the chance to learn of the VM's end. */
+  /** What each host has printed or copied for the VM, and when. A host is removed once it has had the chance to learn of the VM's end. */
   readonly printed: Map<string, { ip: string; at: number }>;
+}
+
+interface Outcome {
+  readonly code: number;
+  readonly stdout: string;
+  /** The warnings, and then any error. */
+  readonly lines: string[];
 }
 
 export class Site {
@@ -103,7 +112,7 @@ export class Site {
 
     if (this.checksSharing) this.#checkAddress(vm, ip);
     vm.hasMoved ||= host !== vm.host;
-    Object.assign(vm, { host, ip, state: 'running', isForgotten: false });
+    Object.assign(vm, { host, ip, state: 'running', isForgotten: false, hasCrashed: false });
     this.toRestart.delete(vm);
   }
 
@@ -178,6 +187,7 @@ export class Site {
     const isForgotten = this.#hasOldHook(host);
     for (const vm of this.vms) {
       if (isForgotten) vm.printed.delete(host);
+      if (vm.host === host && vm.state === 'running') vm.hasCrashed = true;
       if (vm.host === host && vm.state !== 'gone') Object.assign(vm, { state: 'stopped', isForgotten });
     }
   }
@@ -213,13 +223,23 @@ export class Site {
 
   /** Runs the host's timer, which must fail exactly if it warns. */
   async offer(host: string): Promise<void> {
-    const { code, lines } = await this.#callWithOffer(host, 'offer');
+    const { code, lines } = this.#checkSilence(await this.#callWithOffer(host, 'offer'));
     assert.equal(code, lines.length > 0 ? 1 : 0);
   }
 
   /** Makes a call that allocates. Returns the printed address, or undefined if the call was refused. */
   async #allocate(host: string, verb: string, vm: Vm): Promise<string | undefined> {
-    const { code, stdout, lines } = await this.#callWithOffer(host, verb, vm.id);
+    const outcome = await this.#callWithOffer(host, verb, vm.id);
+
+    // Exception: a VM that has ended without a stop is refused on other hosts. The operator follows the advice.
+    if (vm.hasCrashed && host !== vm.host && outcome.lines.at(-1)?.includes(`${vm.id} runs on host ${vm.host}.`)) {
+      this.#count('refused after a crash');
+      vm.hasCrashed = false;
+      await this.stop(vm);
+      return this.#allocate(host, verb, vm);
+    }
+
+    const { code, stdout, lines } = this.#checkSilence(outcome);
     if (code !== 0) {
       const isExpected = this.refusal ? this.refusal.test(lines.at(-1)) : this.mode === 'stop';
       assert.ok(isExpected && verb === 'start', `the call for ${vm.id} was refused`);
@@ -230,14 +250,15 @@ export class Site {
     return ipIn(stdout);
   }
 
-  async #callWithOffer(host: string, ...args: string[]) {
+  async #callWithOffer(host: string, ...args: string[]): Promise<Outcome> {
     const { service } = this;
     const ended = this.vms.filter((each) => this.#showsEnd(each, host));
     const from = service.events.length;
-    const { code, stdout, lines } = await this.call(host, ...args);
+    const { code, stdout, lines } = await this.#run(host, args);
 
     for (const each of ended) each.printed.delete(host);
     for (const event of service.events.slice(from)) this.#checkRepair(host, event);
+    await this.#noteCopies(host);
 
     for (const [ip] of lines.join(' ').matchAll(/\d+\.\d+\.\d+\.\d+/g)) this.warnedOf.add(ip);
     if (lines.length > 0) this.warnings.set(host, lines);
@@ -261,19 +282,33 @@ export class Site {
     this.#count('a deleted VM is back');
   }
 
+  async #noteCopies(host: string): Promise<void> {
+    if (this.isHealthy || this.#hasOldHook(host)) return;
+
+    // Exception: if a restore has undone the release of a deleted VM, its host saves the address again.
+    for await (const allocation of this.service.client.allocations.list()) {
+      const vm = this.find(allocation.vm_id);
+      if (vm?.state !== 'gone' || allocation.host !== host || vm.printed.has(host)) continue;
+      vm.printed.set(host, { ip: allocation.ip, at: this.service.now });
+    }
+  }
+
   find(id = ''): Vm | undefined {
     return this.vms.find((vm) => vm.id.toLowerCase() === id.toLowerCase());
   }
 
   /** Runs the hook, which must succeed silently on a healthy site. */
-  async call(host: string, ...args: string[]) {
-    const outcome = await this.#run(host, args);
+  async call(host: string, ...args: string[]): Promise<Outcome> {
+    return this.#checkSilence(await this.#run(host, args));
+  }
+
+  #checkSilence(outcome: Outcome): Outcome {
     if (this.isHealthy) assert.deepEqual([outcome.code, outcome.lines], [0, []], 'a healthy site has raised an alarm');
     return outcome;
   }
 
   /** Runs the hook with its default folder. */
-  async #run(host: string, args: string[], changes: Env = {}) {
+  async #run(host: string, args: string[], changes: Env = {}): Promise<Outcome> {
     this.service.pass(1000);
     const env = {
       HOOK: this.#hasOldHook(host) ? previousRelease('config/vm-hook.sh') : HOOK,
