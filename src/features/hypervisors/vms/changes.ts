@@ -79,14 +79,18 @@ export class VmChanges {
    * an address is refused. So is one that would release what a later request has been given. An amendment releases only
    * what it names.
    *
-   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`
+   * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`, `agents_pending`
    */
   declare(scope: Scope, request: Declaration | Amendment, options: VmChangeOptions = {}): Promise<DeclarationChange> {
-    const { finder, transactions } = this.#options;
+    const { finder, strangers, transactions } = this.#options;
     const affected = () => {
       const { declaration, dropped, kept } =
         'nics' in request ? { declaration: request } : amend(this.#options, scope, request);
-      return { ...this.#replacing(scope, declaration, dropped), declaration, kept };
+      const check = (address: AllocationResult): void => {
+        const isRepeated = !address.created && !kept?.some((each) => isSameAllocation(each, address));
+        if (isRepeated) strangers.refuseRepetition?.(address);
+      };
+      return { ...this.#replacing(scope, declaration, dropped), declaration: { ...declaration, check }, kept };
     };
     const decide = (origin: Origin, earmark: Earmark, subject: ReturnType<typeof affected>) => {
       const current = () => finder.assemble(request.vmId, finder.visible(scope, request));

@@ -148,6 +148,26 @@ describe('a report with a disputed address', () => {
     assert.equal((await allocate('former')).ip, former.ip);
   });
 
+  it('a declaration does not return a recorded address that a host claims for another guest, but may keep or release it', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const hv1 = await register(1);
+    const nics = [{ name: 'eth0', networks: ['lan'] }];
+    const declare = (body) => admin.vms.set('former', body);
+    await declare({ nics });
+    const addresses = [{ vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' }];
+    await hv1.report({ disputed: { restored_at: restore().recovered_from, addresses } });
+
+    const refusal = { code: 'agents_pending', message: /hv1 disagree about 10\.9\.0\.2/ };
+    await assert.rejects(declare({ nics }), refusal);
+    await assert.rejects(declare({ nic_changes: { set: nics } }), refusal);
+    assert.equal((await declare({ nic_changes: {}, hostname: 'renamed' })).hostname, 'renamed');
+    const { released } = await declare({ nic_changes: { remove: ['eth0'] } });
+    assert.deepEqual(
+      released.map(({ ip }) => ip),
+      ['10.9.0.2'],
+    );
+  });
+
   const HOOK_BODY = hookBody({ vm_id: 'former', host: 'plain', mac: '', networks: 'lan' });
   const CNI_BODY = JSON.stringify({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } });
   for (const [caller, path, type, body] of [
