@@ -170,12 +170,12 @@ export class Segment {
   #unreachedFailure(entries: readonly DhcpEntry[]): DhcpFailure | undefined {
     const [first] = entries;
     if (!first || !entries.every(({ network }) => this.#lacksDhcp(network))) return undefined;
-    return { text: this.#dnsmasq.whyUnreached(first.network), isTransient: true };
+    return { text: this.#dnsmasq.listeners.whyUnreached(first.network), isTransient: true };
   }
 
   /** A closed DNS socket must not refuse a start: the guest gets its lease, and an IPv6 address on its tap makes dnsmasq listen again. */
   #lacksDhcp(cidr: string): boolean {
-    return this.#dnsmasq.unreached.includes(cidr) && !this.#dnsmasq.withoutDns.includes(cidr);
+    return this.#dnsmasq.listeners.unreached.includes(cidr) && !this.#dnsmasq.listeners.withoutDns.includes(cidr);
   }
 
   /** Waits for a new pass. @returns why a NIC's entries are not served, apart from a missing address of the bridge */

@@ -10,7 +10,7 @@ import { accessSync, closeSync, constants, existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path';
 import { PoolError } from '../../../base/errors.ts';
 import { lockFolder } from '../../../base/process/folder.ts';
-import { type Cidr, formatCidr, parseCidr } from '../../../base/net/cidr.ts';
+import { formatCidr } from '../../../base/net/cidr.ts';
 import {
   type Configuration,
   configurationOf,
@@ -23,14 +23,11 @@ import {
 } from './configuration.ts';
 import {
   barrier,
-  dhcpBarrier,
   drainDhcp,
   hasTentativeAddress,
   isIn,
   keepsOldNames,
-  localAddressIn,
   NoAnswer,
-  roundTrip,
   sendDhcpRelease,
   versionIn,
 } from './datagrams.ts';
@@ -40,7 +37,7 @@ import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from '../../../base/linux/own-addresses.ts';
 import { allowsLabels } from './lease-labels.ts';
 import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
-import { Listeners, REOPEN_COMMAND } from './listeners.ts';
+import { type Endpoint, findServers, Listeners, NO_ANSWERS } from './listeners.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
@@ -50,28 +47,6 @@ import { requireLinux } from '../../../base/process/platform.ts';
 
 /** How long a pass waits for dnsmasq between two files, in milliseconds. It is short, because a VM's start may wait for the next pass. */
 const CATCH_UP_MS = 500;
-
-/** An address on which dnsmasq has just answered a query, and its subnet. */
-interface Server {
-  readonly cidr: Cidr;
-  readonly ip: string;
-  readonly answer: Buffer;
-}
-
-interface FailedQuery {
-  readonly cidr: Cidr;
-  readonly ip: string;
-  readonly error: NodeJS.ErrnoException;
-}
-
-/** The results of one query in each subnet in which this host has an address. */
-interface Answers {
-  readonly servers: readonly Server[];
-  /** The addresses and errors of the other queries, by CIDR. */
-  readonly errors: ReadonlyMap<string, FailedQuery>;
-}
-
-const NO_ANSWERS: Answers = { servers: [], errors: new Map() };
 
 /** Where a running dnsmasq got its ranges: from our current configuration file, an earlier version of it, or another program's files. */
 type Source = 'current' | 'outdated' | 'foreign';
@@ -93,9 +68,10 @@ interface LeaseFile {
 /** Keeps an externally managed dnsmasq in step with a list of entries. Change {@link files}, and then call {@link sync}. */
 export class Dnsmasq {
   readonly files: Pick<Files, 'get' | 'nameFaultAt' | 'set' | 'replace' | 'configPath'>;
+  readonly listeners: Pick<Listeners, 'unreached' | 'withoutDns' | 'whyUnreached'>;
   readonly #files: Files;
   readonly #localNames: LocalNames;
-  readonly #listeners = new Listeners();
+  readonly #listeners: Listeners;
   readonly #own: OwnSettings;
   readonly #pidFile: string;
   readonly #leasesFile: string;
@@ -113,9 +89,6 @@ export class Dnsmasq {
   #formerSubnets: readonly DnsmasqSubnet[] = [];
   /** A subnet in which dnsmasq answered at its last confirmation. */
   #answeredIn: DnsmasqSubnet | undefined;
-  #unreached: readonly Cidr[] = [];
-  #withoutDns: readonly string[] = [];
-  #queryErrors = NO_ANSWERS.errors;
   /** The CIDRs of the subnets whose ranges the running dnsmasq has read. */
   #loaded: ReadonlySet<string> = new Set();
   #pid: number | undefined;
@@ -142,6 +115,7 @@ export class Dnsmasq {
       hasOtherServersFile: () => this.#hasOtherServersFile(),
       catchUp: () => this.#catchUp(),
     });
+    this.listeners = this.#listeners = new Listeners();
     this.#localNames = new LocalNames(this.#files);
   }
 
@@ -190,34 +164,6 @@ export class Dnsmasq {
     });
     this.#last = this.#next;
     return this.#next;
-  }
-
-  /** The CIDRs of the subnets in which the running dnsmasq has no address. {@link sync} confirms nothing about them. */
-  get unreached(): string[] {
-    return this.#unreached.map(formatCidr);
-  }
-
-  /** The {@link unreached} subnets in which dnsmasq has only closed its DNS socket, and still serves DHCP; see {@link ./listeners.ts}. */
-  get withoutDns(): readonly string[] {
-    return this.#withoutDns;
-  }
-
-  /** Returns the cause and the remedy for a subnet that is {@link unreached}. */
-  whyUnreached(cidr: string): string {
-    const query = this.#queryErrors.get(cidr);
-    const cause = `dnsmasq does not listen on an address in ${cidr}`;
-    if (!query) return `${cause}, because this host has none. Give the bridge an address in that network`;
-
-    const { ip, error } = query;
-    if (error.code !== 'ECONNREFUSED') {
-      return `Cannot query dnsmasq in ${cidr} (${error.message}). If that lasts, check that no firewall or routing rule rejects UDP port 53`;
-    }
-    if (this.#withoutDns.includes(cidr)) {
-      const remedy = `Unless a firewall rejects UDP port 53, make dnsmasq listen again with: ${REOPEN_COMMAND}`;
-      return `dnsmasq has stopped listening on ${ip}, so guests in ${cidr} get no DNS. ${remedy}`;
-    }
-    const remedy = `Start dnsmasq with --interface=BRIDGE and with DNS on. If it already runs that way, run: ${REOPEN_COMMAND}`;
-    return `${cause}: ${ip} refuses DNS queries. ${remedy}`;
   }
 
   /** Returns, for each subnet, what this host still needs in order to serve all of it. */
@@ -317,8 +263,7 @@ export class Dnsmasq {
 
     const pid = findDnsmasq(this.#pidFile);
     if (pid === undefined) {
-      this.#unreached = [];
-      this.#withoutDns = [];
+      this.#listeners.noteNotRunning();
       this.#staticConflicts = [];
       this.#isServing = false;
       return `dnsmasq is not running: ${this.#pidFile} does not name a dnsmasq process. ${this.#howToStart()}`;
@@ -433,18 +378,16 @@ export class Dnsmasq {
     // A tentative address is no fault: dnsmasq will listen on it by itself when a guest starts.
     const idle = cidrs.filter(hasTentativeAddress);
     const hasEnded = () => findDnsmasq(this.#pidFile) !== pid;
-    const { servers, errors } = await findServers([...this.#formerSubnets, ...subnets]).catch((error: unknown) => {
+    const answers = await findServers([...this.#formerSubnets, ...subnets]).catch((error: unknown) => {
       if (hasEnded()) return NO_ANSWERS;
       throw error;
     });
 
+    const { servers } = answers;
     const unanswered = cidrs.filter((cidr) => !servers.some((server) => server.cidr === cidr));
     if (unanswered.length > 0 && hasEnded()) return false;
-    this.#unreached = unanswered.filter((cidr) => !idle.includes(cidr));
-    const closed = refusedIn(errors).filter(({ cidr, ip }) => this.#listeners.hasAnswered(formatCidr(cidr), pid, ip));
-    this.#withoutDns = this.unreached.filter((text) => closed.some(({ cidr }) => formatCidr(cidr) === text));
-    for (const { cidr, ip } of servers) this.#listeners.noteAnswer(formatCidr(cidr), pid, ip);
-    this.#queryErrors = errors;
+    const unreached = unanswered.filter((cidr) => !idle.includes(cidr));
+    const closed = this.#listeners.note(pid, answers, unreached);
     this.#answeredIn = subnets.find(({ cidr }) => servers.some((server) => server.cidr === cidr));
 
     const [first] = servers;
@@ -464,7 +407,7 @@ export class Dnsmasq {
   }
 
   /** @param servers the addresses on which dnsmasq serves DHCP */
-  async #releaseStaleLeases(servers: readonly Pick<Server, 'cidr' | 'ip'>[]): Promise<void> {
+  async #releaseStaleLeases(servers: readonly Endpoint[]): Promise<void> {
     const [first] = servers;
     if (!first) return;
 
@@ -531,36 +474,4 @@ export class Dnsmasq {
     }
     return this.#lastLeases;
   }
-}
-
-/** The gateway of a routed subnet, if it is an address of this host. */
-async function ownGatewayOf(subnet: DnsmasqSubnet): Promise<string | undefined> {
-  const gateway = routedGatewayOf(subnet);
-  const single = gateway === undefined ? undefined : parseCidr(`${gateway}/32`);
-  return single && localAddressIn(single);
-}
-
-/**
- * Queries dnsmasq in each subnet. Of two subnets with the same CIDR, only the last is used. If dnsmasq refuses instead of answering, this
- * still waits until it has read its files.
- */
-async function findServers(subnets: readonly DnsmasqSubnet[], waitMs?: number): Promise<Answers> {
-  const servers: Server[] = [];
-  const errors = new Map<string, FailedQuery>();
-  for (const subnet of new Map(subnets.map((each) => [formatCidr(each.cidr), each])).values()) {
-    const { cidr } = subnet;
-    const ip = (await ownGatewayOf(subnet)) ?? (await localAddressIn(cidr));
-    if (ip === undefined) continue;
-    const answer = await roundTrip(ip, waitMs);
-    if (Buffer.isBuffer(answer)) servers.push({ cidr, ip, answer });
-    else errors.set(formatCidr(cidr), { cidr, ip, error: answer });
-  }
-
-  const [refused] = refusedIn(errors);
-  if (servers.length === 0 && refused) await dhcpBarrier(refused.ip, waitMs);
-  return { servers, errors };
-}
-
-function refusedIn(errors: Answers['errors']): FailedQuery[] {
-  return [...errors.values()].filter(({ error }) => error.code === 'ECONNREFUSED');
 }

@@ -15,13 +15,13 @@ export interface Fault {
  * @param cidrs the CIDRs of all subnets
  */
 export function faultsOf(
-  dnsmasq: Pick<Dnsmasq, 'unreached' | 'whyUnreached' | 'conflicts'>,
+  dnsmasq: Pick<Dnsmasq, 'listeners' | 'conflicts'>,
   problem: string | undefined,
   cidrs: readonly string[],
 ): Fault[] {
   return [
     ...(problem === undefined ? [] : [{ subjects: cidrs, text: problem }]),
-    ...dnsmasq.unreached.map((cidr) => ({ subjects: [cidr], text: dnsmasq.whyUnreached(cidr) })),
+    ...dnsmasq.listeners.unreached.map((cidr) => ({ subjects: [cidr], text: dnsmasq.listeners.whyUnreached(cidr) })),
     ...dnsmasq.conflicts.map(({ displaced, text }) => ({ subjects: displaced, text })),
   ];
 }

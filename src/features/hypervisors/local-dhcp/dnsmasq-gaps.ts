@@ -15,7 +15,7 @@ export interface Gap {
 
 export function findGaps(
   { served, sharedMacs }: DnsmasqEntries,
-  dnsmasq: Pick<Dnsmasq, 'unreached' | 'whyUnreached' | 'conflicts'>,
+  dnsmasq: Pick<Dnsmasq, 'listeners' | 'conflicts'>,
   { pool, renumberings }: DnsmasqEntriesOptions,
 ): Gap[] {
   const ofMacs = dnsmasq.conflicts.map(({ cidrs, text }) => ({
@@ -29,11 +29,11 @@ export function findGaps(
     if (target && !served.includes(target)) {
       gaps.push({ networks: [network.id, target.id], text: unservedTargetText(network, target) });
     }
-    if (dnsmasq.unreached.includes(network.cidrText)) {
+    if (dnsmasq.listeners.unreached.includes(network.cidrText)) {
       const sources = [...renumberings.all.values()].filter((each) => each.target === network.id);
       gaps.push({
         networks: [network.id, ...sources.map(({ source }) => source)],
-        text: dnsmasq.whyUnreached(network.cidrText),
+        text: dnsmasq.listeners.whyUnreached(network.cidrText),
       });
     }
     const macs = [...(sharedMacs.get(network) ?? [])];

@@ -27,7 +27,7 @@ const SCOPE: Scope = { actor: 'ippool', requestId: 'dnsmasq' };
 
 type Target = Pick<
   Dnsmasq,
-  'files' | 'unreached' | 'whyUnreached' | 'conflicts' | 'expiries' | 'coverage' | 'sync' | 'repair' | 'close'
+  'files' | 'listeners' | 'conflicts' | 'expiries' | 'coverage' | 'sync' | 'repair' | 'close'
 >;
 
 /** @throws PoolError as {@link Dnsmasq.open} */

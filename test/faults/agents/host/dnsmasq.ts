@@ -65,7 +65,7 @@ export class Dnsmasq {
         },
       },
       sync,
-      unreached: [],
+      listeners: { unreached: [] },
       unwritten: [],
       conflicts: [],
       get coverage() {

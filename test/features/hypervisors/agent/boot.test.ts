@@ -17,9 +17,7 @@ function booting(t: TestContext, problem?: string) {
   const dnsmasq = {
     conflicts: [],
     unwritten: [],
-    unreached: [ENTRY.network],
-    withoutDns: [],
-    whyUnreached,
+    listeners: { unreached: [ENTRY.network], withoutDns: [], whyUnreached },
     isServing: true,
     sync,
     close: sync,
@@ -41,7 +39,7 @@ describe('a segment after a boot', () => {
     await pass(6);
     const late = segment.confirm([ENTRY]);
     await pass(6);
-    dnsmasq.unreached = [];
+    dnsmasq.listeners.unreached = [];
     await pass(1);
     assert.equal((await early).text, 'no address in 10.1.0.0/24');
     assert.equal((await early).isTransient, true);
@@ -52,7 +50,9 @@ describe('a segment after a boot', () => {
     const { segment, dnsmasq, pass } = booting(t);
     const start = segment.confirm([ENTRY]);
     await pass(1);
-    const answer = new Promise((resolve) => setTimeout(resolve, 12_000)).then(() => void (dnsmasq.unreached = []));
+    const answer = new Promise((resolve) => setTimeout(resolve, 12_000)).then(
+      () => void (dnsmasq.listeners.unreached = []),
+    );
     dnsmasq.sync = () => answer;
     await pass(14);
     assert.equal(await start, undefined);
@@ -111,7 +111,7 @@ describe('a segment after a boot', () => {
   it('a request for the status notices a dnsmasq that has started since the last sync', async (t) => {
     const { segment, dnsmasq } = booting(t, 'not running');
     await segment.keeper.start();
-    Object.assign(dnsmasq, { sync: () => Promise.resolve(undefined), unreached: [] });
+    Object.assign(dnsmasq, { sync: () => Promise.resolve(undefined), listeners: { unreached: [] } });
     await segment.recheck();
     assert.deepEqual(segment.problems, []);
   });

@@ -23,7 +23,7 @@ describe('a MAC in two networks', () => {
     const done = () => Promise.resolve(undefined);
     const dnsmasq = {
       conflicts,
-      unreached: [],
+      listeners: { unreached: [] },
       unwritten: [],
       isServing: true,
       sync: done,

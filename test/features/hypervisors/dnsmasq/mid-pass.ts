@@ -12,13 +12,15 @@ await dnsmasq.sync();
 execSync(`dnsmasq --conf-file=${DIR}/ippool.conf --interface=eth0 --bind-dynamic`);
 await dnsmasq.sync();
 
-const unreached = [...dnsmasq.unreached];
+const unreached = [...dnsmasq.listeners.unreached];
 execSync(beforePass);
 subscribe('udp.socket', () => {
   execSync(beforeEachQuery);
-  unreached.push(...dnsmasq.unreached);
+  unreached.push(...dnsmasq.listeners.unreached);
 });
 const problem = await dnsmasq.sync();
-const texts = [...new Set([...unreached, ...dnsmasq.unreached])].map((cidr) => dnsmasq.whyUnreached(cidr));
+const texts = [...new Set([...unreached, ...dnsmasq.listeners.unreached])].map((cidr) =>
+  dnsmasq.listeners.whyUnreached(cidr),
+);
 process.stdout.write(JSON.stringify({ problem, unreached: texts }));
 await dnsmasq.close();
