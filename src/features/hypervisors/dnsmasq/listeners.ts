@@ -53,7 +53,7 @@ export class Listeners {
   #withoutDns: readonly string[] = [];
   #queryErrors = NO_ANSWERS.errors;
 
-  /** The CIDRs of the subnets in which the running dnsmasq has no address. A sync confirms nothing about them. */
+  /** The CIDRs of the subnets in which the running dnsmasq has not answered. A sync confirms only those in {@link withoutDns}. */
   get unreached(): readonly string[] {
     return this.#unreached;
   }

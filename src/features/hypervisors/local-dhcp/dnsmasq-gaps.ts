@@ -5,7 +5,7 @@ import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts
 /** The maximum number of shared MACs per network, and of VMs per MAC, in a warning. It is sent in a header, whose size is limited. */
 const MAX_LISTED = 3;
 
-/** A reason why some guests do not get a working address although dnsmasq runs. */
+/** A reason why some guests get no working address, or no DNS, although dnsmasq runs. */
 export interface Gap {
   /** The ids of the networks that it concerns. */
   readonly networks: readonly string[];
