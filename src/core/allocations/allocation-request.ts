@@ -89,13 +89,19 @@ export function decidePart(
   origin: Origin,
 ): Decision<AllocationResult> {
   refuseOtherHost(core, requested, origin.at);
-  const { network, request } = requested;
-  const allocation = network.byOwner(request.owner);
-  if (allocation && !request.isRepair) core.strangers.refuseRepetition?.({ network, allocation });
-
   const kept = requested.request.keepsExisting ? decideKept(core, requested, origin) : undefined;
-  if (kept) return kept;
+  const decision = kept ?? decideAdmitted(core, requested, mac, origin);
+  if (!decision.result.created) core.strangers.refuseRepetition?.(decision.result);
+  return decision;
+}
 
+/** Decides a request within the limits of its host, and with its wishes. */
+function decideAdmitted(
+  core: Core,
+  requested: RequestPart,
+  mac: string | undefined,
+  origin: Origin,
+): Decision<AllocationResult> {
   const part = admitStart(core, requested, origin.at);
   if (part.request.isRepair && (part.network.byOwner(part.request.owner) || claimedBy(part.network, part.request))) {
     throw new PoolError('address_mismatch', 'The NIC or the address already has an allocation');

@@ -9,6 +9,7 @@ import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
+import type { Strangers } from '../../../core/pool/network/strangers.ts';
 import { findsAllocation } from '../../../core/engine/queries/allocation-search.ts';
 import { isKnownAs, stemOf, storedNamesFor } from '../../../core/engine/queries/known-names.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -23,7 +24,15 @@ import {
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import { SortedWindows, type VmSorting, WINDOW_SIZE } from './sorted-windows.ts';
-import { isSameAllocation, type Vm, type VmFinder, vmHostFieldsOf, vmNotFoundError, type VmReference } from './vm.ts';
+import {
+  addressesOfVm,
+  isSameAllocation,
+  type Vm,
+  type VmFinder,
+  vmHostFieldsOf,
+  vmNotFoundError,
+  type VmReference,
+} from './vm.ts';
 import { findGuests, onlyGuest } from './vmids.ts';
 import type { VmOptions } from './options.ts';
 
@@ -71,14 +80,16 @@ export class VmDirectory {
   readonly #finder: VmFinder;
   readonly #hosts: HostTable;
   readonly #listing: AllocationListing;
+  readonly #strangers: Strangers;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #windows: SortedWindows;
 
-  constructor({ finder, hosts, listing, pool, transactions, visibility }: VmOptions) {
+  constructor({ finder, hosts, listing, pool, strangers, transactions, visibility }: VmOptions) {
     this.#finder = finder;
     this.#hosts = hosts;
     this.#listing = listing;
+    this.#strangers = strangers;
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#windows = new SortedWindows(pool);
@@ -90,6 +101,13 @@ export class VmDirectory {
     const allocations = this.#current(scope, reference);
     if (allocations.length === 0) throw vmNotFoundError(reference.vmId);
     return this.#assemble(reference.vmId, allocations);
+  }
+
+  /** As {@link get}, for a caller who will give the addresses to a guest. @throws PoolError also `agents_pending` */
+  async getForGuest(scope: Scope, reference: VmReference): Promise<Vm> {
+    const vm = await this.get(scope, reference);
+    for (const address of addressesOfVm(vm)) this.#strangers.refuseRepetition?.(address);
+    return vm;
   }
 
   /** Finds a guest of Proxmox by its VMID. @throws PoolError `allocation_not_found`, and as {@link onlyGuest} */

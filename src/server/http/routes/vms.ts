@@ -104,7 +104,7 @@ export function vmHandlers(
 
     'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {
       const scope = scopeOf(ctx);
-      const vm = await vmDirectory.get(scope, { vmId: params.vm_id, vrf });
+      const vm = await vmDirectory.getForGuest(scope, { vmId: params.vm_id, vrf });
       const guest = view.vm(vm);
       const nics = withDefaultResolvers(guest.nics, ({ network_id }) =>
         hosts.defaultResolvers(scope, network_id, vm.host),

@@ -168,6 +168,32 @@ describe('a report with a disputed address', () => {
     );
   });
 
+  it("a guest's configuration is refused while a host claims one of its addresses for another guest", async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const hv1 = await register(1);
+    await admin.allocations.create({ network: 'lan', vm_id: 'former' });
+    const done = restore();
+    const addresses = [{ vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' }];
+    await hv1.report({ disputed: { restored_at: done.recovered_from, addresses } });
+
+    await assert.rejects(admin.vms.config('former', 'env'), { code: 'agents_pending' });
+    await hv1.report(done);
+    assert.match(await admin.vms.config('former', 'env'), /10\.9\.0\.2/);
+  });
+
+  it('a disputed allocation without a VM is not repeated, and only the guest that uses its address can claim it', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const hv1 = await register(1);
+    const { id, ip } = await admin.allocations.create({ network: 'lan' });
+    const addresses = [{ vm_id: 'vm1', vrf: 'default', ip }];
+    await hv1.report({ disputed: { restored_at: restore().recovered_from, addresses } });
+
+    await assert.rejects(admin.allocations.create({ network: 'lan', id, ip }), { code: 'agents_pending' });
+    const claim = (vm_id) => admin.allocations.create({ network: 'lan', vm_id, ip, claim: true });
+    await assert.rejects(claim('other'), { code: 'agents_pending' });
+    assert.equal((await claim('vm1')).ip, ip);
+  });
+
   const HOOK_BODY = hookBody({ vm_id: 'former', host: 'plain', mac: '', networks: 'lan' });
   const CNI_BODY = JSON.stringify({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } });
   for (const [caller, path, type, body] of [
