@@ -90,10 +90,10 @@ export class HostVms {
       const domain = domainNow();
       const { checked, past } = await readLinkHistory(options, scope, domain);
       const lastStart = await findLastStart(options, scope, domain, request);
-      const cleared = await this.#takeovers.clear(scope, { ...domain, past }, request);
+      const cleared = await this.#takeovers.clear(scope, { ...domain, past }, { ...request, lastStart });
       return () => {
         const current = { ...domainNow(), past };
-        const decided = declarationFor(options, scope, current, { ...cleared, lastStart });
+        const decided = declarationFor(options, scope, current, cleared);
         refuseUnchecked(scope, current, checked);
         return decided;
       };

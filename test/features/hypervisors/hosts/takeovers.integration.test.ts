@@ -126,4 +126,41 @@ describe('a living host in a fenced group', () => {
     await Promise.all([hv2.declare(1), answer().then(reportGuests)]);
     assert.equal((await admin.vms.get('vm1')).host, 'hv2');
   });
+
+  /** Starts vm1 on `starter`. When `holder` is asked, it answers that it keeps its hold for the reason `by`. */
+  async function startWhileKept(starter, holder, by) {
+    const [before] = await holder.held(1);
+    const answer = async () => {
+      const id = await until('the host is asked', async () => (await holder.held(1)).find((each) => each !== before));
+      await holder.report({ kept: [{ id, by }], reports_guests: true });
+    };
+    await Promise.all([starter.declare(1), answer()]);
+  }
+
+  it('a host that cannot check its hold does not block a deleted VM that has started elsewhere since', async (t) => {
+    const { app, admin, register } = await startSite(t);
+    const hv1 = await register(1);
+    const hv2 = await register(2);
+    await hv1.declare(1);
+    app.pass(10_000);
+    await hv2.declare(1, { force: true });
+    await admin.fencedGroups.set('ha', GROUP);
+    await admin.vms.delete('vm1');
+    await hv2.confirm(1);
+
+    await assert.rejects(startWhileKept(hv2, hv1, 'running'), { code: 'host_mismatch' });
+    await startWhileKept(hv2, hv1, 'unchecked');
+    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
+  });
+
+  it('a host that cannot check its hold blocks a deleted VM that has last started there', async (t) => {
+    const { admin, register } = await startSite(t);
+    const hv1 = await register(1);
+    const hv2 = await register(2);
+    await hv1.declare(1);
+    await admin.fencedGroups.set('ha', GROUP);
+    await admin.vms.delete('vm1');
+
+    await assert.rejects(startWhileKept(hv2, hv1, 'unchecked'), { code: 'host_mismatch' });
+  });
 });
