@@ -65,7 +65,7 @@ export class HostTakeovers {
 
   /**
    * Returns the hosts among `members` that block a request. Throws if the request would be refused anyway, so that the caller does not wait
-   * for those hosts in vain. It ignores the last start, which stops excusing a host as soon as {@link #ask} has renewed a shared hold.
+   * for those hosts in vain.
    */
   #obstacles(
     scope: Scope,
@@ -75,7 +75,7 @@ export class HostTakeovers {
   ): string[] {
     for (const vacated: string[] = []; ;) {
       try {
-        const declaration = declarationFor(this.#options, scope, domain, { ...request, vacated, lastStart: undefined });
+        const declaration = declarationFor(this.#options, scope, domain, { ...request, vacated });
         placementOf({ ...scope, host: undefined }, declaration, existing);
         return vacated;
       } catch (error) {
@@ -194,12 +194,10 @@ export class HostTakeovers {
     const released = holdsOf(situation).filter((held) => held.hosts.includes(host) && !allocatedOn(host, held));
     // The report may still describe the address's previous VM.
     const isReported = mac === served?.allocation.attributes.mac;
-    const hasLeft = situation.request.lastStart?.hosts.includes(host) === false;
-    const isInUse = (held: HeldAddress): boolean => {
-      const by = keptBy(hosts, host, held);
-      if (isReported && guest === 'stopped') return by === 'running';
-      return !(hasLeft && by === 'unchecked') && possiblyRunningOn(hosts, held).includes(host);
-    };
+    const isInUse = (held: HeldAddress) =>
+      isReported && guest === 'stopped'
+        ? keptBy(hosts, host, held) === 'running'
+        : possiblyRunningOn(hosts, held).includes(host);
     if (released.some(isInUse)) return 'running';
     return served && this.#isOffered(host, served) && !isReported ? 'unreported' : 'stopped';
   }

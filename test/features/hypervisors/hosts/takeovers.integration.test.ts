@@ -137,20 +137,36 @@ describe('a living host in a fenced group', () => {
     await Promise.all([starter.declare(1), answer()]);
   }
 
-  it('a host that cannot check its hold does not block a deleted VM that has started elsewhere since', async (t) => {
+  /** vm1 has started on hv1 and then on hv2, and has been deleted. Both hosts still have a hold. */
+  async function deleteAfterMove(t: TestContext, hosts: string[]) {
     const { app, admin, register } = await startSite(t);
-    const hv1 = await register(1);
-    const hv2 = await register(2);
+    const [hv1, hv2, hv3] = [await register(1), await register(2), await register(3)];
     await hv1.declare(1);
     app.pass(10_000);
     await hv2.declare(1, { force: true });
-    await admin.fencedGroups.set('ha', GROUP);
+    await admin.fencedGroups.set('ha', { ...GROUP, hosts });
     await admin.vms.delete('vm1');
-    await hv2.confirm(1);
+    const keep = async (by) => hv1.report({ kept: [{ id: (await hv1.held(1))[0], by }], reports_guests: true });
+    return { admin, hv1, hv2, hv3, keep };
+  }
 
+  for (const [where, hosts] of [
+    ['within', ['hv1', 'hv2', 'hv3']],
+    ['outside', ['hv2', 'hv3']],
+  ]) {
+    it(`a host ${where} the group that cannot check its hold does not block a deleted VM that has started elsewhere since`, async (t) => {
+      const { admin, hv3, keep } = await deleteAfterMove(t, hosts);
+      await keep('unchecked');
+      // hv2 is asked, which renews the hold that it shares with hv1, and stays silent.
+      await hv3.declare(1);
+      assert.equal((await admin.vms.get('vm1')).host, 'hv3');
+    });
+  }
+
+  it('a host that still runs a deleted VM blocks it, even if the VM has started elsewhere since', async (t) => {
+    const { hv1, hv2, keep } = await deleteAfterMove(t, GROUP.hosts);
+    await keep('running');
     await assert.rejects(startWhileKept(hv2, hv1, 'running'), { code: 'host_mismatch' });
-    await startWhileKept(hv2, hv1, 'unchecked');
-    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
   });
 
   it('a host that cannot check its hold blocks a deleted VM that has last started there', async (t) => {
