@@ -65,6 +65,7 @@ const REMEDIES: readonly Remedy[] = [
       return { text: name, run: () => void (dnsmasq.prefixLength = Number(length)) };
     },
   },
+  { name: 'free the address of a host', words: /\bip (\S+) is reserved: .* wait five minutes/, act: freeHostAddress },
   {
     name: 'remove an address from a host',
     words: /remove the address from the host/,
@@ -133,6 +134,15 @@ function command(site: Site, line: string): Action {
     return result.isOk ? 'done' : `refused: ${result.text.trim()}`;
   };
   return { text: `(ippool ${line})`, run };
+}
+
+function freeHostAddress({ machines, stage, service }: Site, _: Machine, [ip]: string[]): Action {
+  const run = async () => {
+    for (const machine of machines) machine.addresses = machine.addresses.filter((each) => each !== ip);
+    await stage.wait(6 * 60_000); // the five minutes begin with the host's next report
+    await service.run?.releaseExpired();
+  };
+  return { text: ip!, run };
 }
 
 /** A guest may still use the address. The pool must then hold it, as after any other release. */

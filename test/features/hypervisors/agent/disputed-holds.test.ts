@@ -81,4 +81,32 @@ describe('a disputed address of a VM that a user has entered', () => {
     assert.deepEqual(hv.agent.status().problems, []);
     assert.equal((await admin.vms.get('entered')).nics[0]?.addresses[0]?.ip, IP);
   });
+
+  it('the agent names a remedy if a host has the address itself, and registers the address after that remedy', async (t) => {
+    const { app, admin, url, tokenOf, clientWith } = await startLan(t);
+    const options = { token: await tokenOf('hv1'), hasHypervisor: true, dnsmasqOf: withoutProcess };
+    const hv = await new Hypervisor(t, 'hv1', url, options).start();
+    await admin.allocations.create({ network: 'lan', vm_id: 'entered', ip: IP, mac: macOf(1), host: 'hv1' });
+    await hv.caughtUp();
+    await hv.stop();
+    await admin.hosts.declareDead('hv1', { force: true });
+    await admin.vms.delete('entered');
+    const hv2 = clientWith(await tokenOf('hv2')).hosts;
+    const reportOwn = (ip: string) => hv2.report('hv2', { bindings: [{ networks: ['lan'] }], addresses: [ip] });
+    await reportOwn(IP);
+    awaitHosts(app, 'hv1');
+    await hv.start();
+    await hv.inspect();
+    const problems = async () => {
+      await hv.agent.reconciler.reconcile('entered');
+      return hv.agent.status().problems.join();
+    };
+    assert.match(await problems(), /host itself: hv2\. If the host does not need it, remove it there/);
+
+    await reportOwn('10.9.0.9');
+    app.pass(300_000);
+    await app.networks.sweep({ actor: 'ippool', requestId: 'sweep' });
+    assert.equal(await problems(), '');
+    assert.equal((await admin.vms.get('entered')).nics[0]?.addresses[0]?.ip, IP);
+  });
 });

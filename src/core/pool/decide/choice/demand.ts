@@ -110,14 +110,20 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
     return !findUnassignable(network, span, { ...need, ...terms });
   });
   if (!fields) {
-    const text = `ip ${ip} is ${obstacle.what}${exclusionAdvice(network, obstacle.offset)}`;
-    throw new PoolError('address_reserved', text, details);
+    const advice = exclusionAdvice(network, obstacle.offset) || hostAdvice(network, obstacle.offset);
+    throw new PoolError('address_reserved', `ip ${ip} is ${obstacle.what}${advice}`, details);
   }
   const reservation = network.reservationIndex.at(obstacle.offset).find(isForNobody);
   const set_aside: SetAside = { ip, fields, ...(reservation && { reason: reservation.reason }) };
   const remedy = `send ${describeFields(set_aside)} to POST /api/v1/allocations, or to replace-address to move a device`;
   const text = `ip ${describeSetAside(set_aside)}. To record it anyway, ${remedy}`;
   throw new PoolError('address_reserved', text, { ...details, set_aside });
+}
+
+/** Says how to free a hypervisor's own address. Deleting its reservation would not help, because the host's next report renews it. */
+function hostAdvice({ reservationIndex }: Network, offset: bigint): string {
+  const isOfHost = reservationIndex.at(offset).some(({ kind }) => kind === 'host');
+  return isOfHost ? '. If the host does not need it, remove it there, and wait five minutes' : '';
 }
 
 /** Says how to turn the exclusion at an offset into a reservation. The reservation comes first, so that the range is never open to VMs. */
