@@ -37,7 +37,7 @@ import { createDnsmasqFolder, readIfExists } from './folder.ts';
 import { devicesIn, readOwnAddresses, spansSubnet } from '../../../base/linux/own-addresses.ts';
 import { allowsLabels } from './lease-labels.ts';
 import { type DnsmasqLease, parseExpiries, parseLeases } from './leases.ts';
-import { type Endpoint, findServers, Listeners, NO_ANSWERS } from './listeners.ts';
+import { findServers, Listeners, NO_ANSWERS, type QueriedAddress } from './listeners.ts';
 import { LocalNames } from './local-names.ts';
 import type { MacConflict } from './mac-claims.ts';
 import { bootsByHttp } from './options.ts';
@@ -407,7 +407,7 @@ export class Dnsmasq {
   }
 
   /** @param servers the addresses on which dnsmasq serves DHCP */
-  async #releaseStaleLeases(servers: readonly Endpoint[]): Promise<void> {
+  async #releaseStaleLeases(servers: readonly QueriedAddress[]): Promise<void> {
     const [first] = servers;
     if (!first) return;
 

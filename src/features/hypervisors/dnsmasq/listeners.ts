@@ -16,17 +16,17 @@ import { type DnsmasqSubnet, routedGatewayOf } from './entry.ts';
 const REOPEN_COMMAND = 'ip address change 127.0.0.1/8 dev lo';
 
 /** An address of this host, and its subnet. */
-export interface Endpoint {
+export interface QueriedAddress {
   readonly cidr: Cidr;
   readonly ip: string;
 }
 
 /** An address on which dnsmasq has just answered a query. */
-interface Server extends Endpoint {
+interface Server extends QueriedAddress {
   readonly answer: Buffer;
 }
 
-interface FailedQuery extends Endpoint {
+interface FailedQuery extends QueriedAddress {
   readonly error: NodeJS.ErrnoException;
 }
 
@@ -87,7 +87,7 @@ export class Listeners {
    * @param unreached the subnets in which it should have answered, but has not
    * @returns the addresses on which it has only closed its DNS socket
    */
-  note(pid: number, { servers, errors }: Answers, unreached: readonly Cidr[]): Endpoint[] {
+  note(pid: number, { servers, errors }: Answers, unreached: readonly Cidr[]): QueriedAddress[] {
     const closed = refusedIn(errors).filter((query) => this.#hasAnswered(pid, query));
     this.#unreached = unreached.map(formatCidr);
     this.#withoutDns = this.#unreached.filter((text) => closed.some(({ cidr }) => formatCidr(cidr) === text));
@@ -105,12 +105,12 @@ export class Listeners {
   }
 
   /** Whether this process has answered at an address before, and the address is still on the same interface. */
-  #hasAnswered(pid: number, endpoint: Endpoint): boolean {
-    const listener = this.#find(pid, endpoint);
-    return listener !== undefined && listener.devices === devicesOf(endpoint.ip);
+  #hasAnswered(pid: number, queried: QueriedAddress): boolean {
+    const listener = this.#find(pid, queried);
+    return listener !== undefined && listener.devices === devicesOf(queried.ip);
   }
 
-  #find(pid: number, { cidr, ip }: Endpoint): Listener | undefined {
+  #find(pid: number, { cidr, ip }: QueriedAddress): Listener | undefined {
     const listener = this.#byCidr.get(formatCidr(cidr));
     return listener?.pid === pid && listener.ip === ip ? listener : undefined;
   }
