@@ -125,7 +125,9 @@ export class Checks {
       } else if (exceptions.mayLackDhcp({ machine, domain })) {
         states.delete(nic);
       } else if (entryAt(machine, nic)?.ip === ip) {
-        states.set(nic, ip);
+        // A forced start gets no expired address, but a starting agent serves its cache until it has read the note of that start.
+        const mayExpire = entryAt(machine, nic)!.isTemporary && machine.cache.forced.has(domain.vm.uuid);
+        if (!mayExpire) states.set(nic, ip);
       } else if (states.get(nic) === ip && !exceptions.mayShare(ip)) {
         stage.fail(
           'cannot renew',
