@@ -339,7 +339,9 @@ export class ServiceReconciler {
       if (refusal.code === 'address_reserved' && includes(record.view.held, entry)) return true;
       // A service that has begun empty may not have this host's networks yet.
       if (refusal.code === 'network_not_found' && this.#servesNetworkOf(entry)) return false;
-      const isElsewhere = refusal.code === 'host_mismatch' && refusal.details.host !== undefined;
+      const { code, details } = refusal;
+      const isElsewhere =
+        code === 'host_mismatch' && (details.host !== undefined || details.started_elsewhere === true);
       return reporter.restoredAt === undefined || (isOff && (isElsewhere || this.#domainOf(told, entry) !== undefined));
     };
 

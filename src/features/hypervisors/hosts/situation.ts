@@ -70,7 +70,7 @@ export function situationOf(
 function refuseStranger(
   options: HostOptions,
   { id, isRestored, past }: ReportedDomain,
-  { local: { name }, nics, existing, holders }: VmSituation,
+  { local: { name }, request: { epoch }, nics, existing, holders, stored }: VmSituation,
 ): void {
   if (existing.length === 0 || (holders.length === 0 && belongsTo(name, existing))) return;
   const knowsMac = existing.some(
@@ -82,6 +82,13 @@ function refuseStranger(
   const mayLose = (holder: string) => options.hosts.all.has(holder) || !living.includes(holder);
   // After a restore, the host may also take a VM that a user entered, because the user may have moved it to this host after the backup.
   if (knowsMac && (!isEntered || isRestored) && holders.every(mayLose)) return;
+
+  // A host with an outdated cache must give the VM up, as in recovery-terms.ts. Its token may not learn which host has the VM.
+  if (isRestored && holders.length > 0 && epoch !== undefined && epoch < stored) {
+    const text = `${id} has started on another host since it ran on ${name}: stop it on ${name}`;
+    throw new PoolError('host_mismatch', text, { field: 'vm_id', started_elsewhere: true });
+  }
+
   const move = command('vm move', id, '--to', name, '--force', ...vrfFlagOf(existing[0]?.network.vrf));
   const text = `This VM has addresses that the token of ${name} cannot take over: assign the VM to ${name} with a token that is not limited to a host (${move})`;
   throw new PoolError('host_mismatch', text, { field: 'vm_id' });
