@@ -173,3 +173,45 @@ describe('a start on new hardware', () => {
       assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
     }));
 });
+
+describe('a start without the service on a host that is still registering its VMs after a restore', () => {
+  /** Leaves a stopped VM with two NICs registered again. Its host stays awaited, because the answers about another VM get lost. */
+  async function registerInPart({ site, home, act }: Scene): Promise<void> {
+    const { machine, domain } = home;
+    const first = domain.vm.nics[0]!;
+    const nics = [first, { ...first, mac: first.mac.replace(/0$/, '1') }];
+    Object.assign(domain.vm, { nics });
+    domain.persistent = nics;
+    assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    await act(virsh(home, lifecycle.stop));
+
+    const other = site.spots.find((each) => each.machine === machine && each.domain !== domain)!;
+    other.domain.persistent = other.domain.vm.nics;
+    assert.equal(await act(launch(site, other, lifecycle.start)), 'done');
+    machine.link.unanswered = other.domain.vm.uuid;
+
+    await act(restore(site));
+    assert.deepEqual(site.service.ledger.awaited, [machine.host]);
+  }
+
+  it('a VM starts from the cache if it has kept its addresses', () =>
+    play(async (scene) => {
+      const { site, home, act } = scene;
+      await registerInPart(scene);
+
+      await site.service.crash();
+      assert.equal(await act(launch(site, home, lifecycle.start)), 'done');
+    }));
+
+  it('a VM is refused if one of its addresses was released after the restore', () =>
+    play(async (scene) => {
+      const { site, home, act } = scene;
+      await registerInPart(scene);
+      const { nics } = await site.admin.vms.get(home.domain.vm.uuid);
+      await site.admin.allocations.release(nics[1]!.addresses[0]!.allocation_id);
+      await site.stage.wait(CATCH_UP_MS);
+
+      await site.service.crash();
+      assert.match(await act(launch(site, home, lifecycle.start)), /^refused: .* addresses that it already has/);
+    }));
+});

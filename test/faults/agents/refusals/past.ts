@@ -13,6 +13,8 @@ const ANNOUNCEMENT_MS = 30_000;
 interface Admission {
   readonly cache: Cache;
   readonly addresses: Map<Nic, string>;
+  /** The last log in which each address belonged to the VM. A restore replaces the log. */
+  readonly recordedIn: Map<Nic, Ledger>;
   /** The only run of the agent that knows it, because the disk was full. */
   readonly onlyIn: AgentRun | undefined;
 }
@@ -76,7 +78,7 @@ export class Past {
     );
     const isOnDisk = this.isKnown({ machine, domain }, nics) && !this.#admissions.get(domain)?.onlyIn;
     const onlyIn = machine.cache.isFull && !isOnDisk ? machine.run : undefined;
-    this.#admissions.set(domain, { cache: machine.cache, addresses, onlyIn });
+    this.#admissions.set(domain, { cache: machine.cache, addresses, recordedIn: new Map(), onlyIn });
     this.#hosts.delete(domain.vm);
     this.update();
   }
@@ -123,8 +125,11 @@ export class Past {
     for (const [nic, ip] of admission.addresses) {
       const { vmId, host, migratingTo } = this.#ledger.grants.get(ip) ?? {};
       const isOwn = vmId === vm.uuid && host === machine.host && migratingTo === undefined;
-      // A backup may lack the address, but the host still knows it.
-      const isLost = vmId === undefined && this.#ledger.awaited.includes(machine.host);
+      if (isOwn) admission.recordedIn.set(nic, this.#ledger);
+
+      // A backup may lack the address, but the host still knows it. An address that has left the current log was released instead.
+      const isMissing = vmId === undefined && admission.recordedIn.get(nic) !== this.#ledger;
+      const isLost = isMissing && this.#ledger.awaited.includes(machine.host);
       const isPlugged = qemu?.nics.includes(nic) || persistent?.includes(nic);
       if (!isPlugged || !(isOwn || isLost)) admission.addresses.delete(nic);
     }
