@@ -10,7 +10,7 @@ import { Site } from './site.ts';
 import { alarmsIn, falseAlarmsIn } from './status.ts';
 import { restore } from './steps/faults.ts';
 import { force } from './steps/force.ts';
-import { allocate } from './steps/operator.ts';
+import { allocate, nicsOf } from './steps/operator.ts';
 import type { Action } from './steps/step.ts';
 import { launch, virsh } from './steps/users.ts';
 import { assertSeedsPass } from './suite.ts';
@@ -184,5 +184,45 @@ for (const moment of ['before', 'after'] as const) {
       current.machine.link.weather = 'fine';
       assert.ok(await stage.until(() => service.ledger.disputes.length > 0, 60_000));
       assert.notDeepEqual(await alarmsIn(site), []);
+    }));
+}
+
+for (const guest of ['runs', 'has stopped'] as const) {
+  it(`after a restore, a VM that a user has entered for another host waits for its former host, where the guest ${guest}`, () =>
+    assertSeedsPass(1, 1, async (stage, routes) => {
+      const site = new Site(stage, routes);
+      const { profile, service, admin } = site;
+      const vm = profile.vms[0]!;
+      profile.ttl = undefined;
+      Object.assign(vm, { isStatic: false, isTransient: false, nics: vm.nics.slice(0, 1) });
+      await stage.wait(1);
+      await site.open();
+      for (const each of profile.vms) await admin.vms.delete(enteredIdOf(each)).catch(() => undefined);
+      stage.spawn(runGuests(site, new Checks(site)));
+      const [former, home] = site.spots.filter(({ domain }) => domain.vm === vm);
+      assert.ok(former && home);
+      former.domain.persistent = vm.nics;
+      home.domain.persistent = vm.nics;
+      await stage.wait(CATCH_UP_MS);
+      site.backup = service.backUp();
+
+      // The new host serves the address, but only the hold shows that the guest may run, and the backup lacks that hold.
+      assert.equal(await launch(site, former, lifecycle.start).run(), 'done');
+      await admin.vms.delete(vm.uuid);
+      await stage.wait(CATCH_UP_MS);
+      await admin.vms.set(vm.uuid, { host: home.machine.host, nics: nicsOf(vm) });
+      await stage.wait(CATCH_UP_MS);
+
+      former.machine.link.weather = 'refusing';
+      await restore(site).run();
+      await stage.wait(CATCH_UP_MS);
+      if (guest === 'has stopped') await virsh(former, lifecycle.stop).run();
+      assert.match(await launch(site, home, lifecycle.start).run(), /^refused/);
+
+      former.machine.link.weather = 'fine';
+      assert.ok(await stage.until(() => service.ledger.awaited.length === 0, 60_000));
+      await stage.wait(CATCH_UP_MS);
+      home.machine.link.weather = 'refusing';
+      assert.match(await launch(site, home, lifecycle.start).run(), guest === 'runs' ? /^refused/ : /^done/);
     }));
 }

@@ -34,6 +34,7 @@ import {
   withHoldsConfirmed,
   withLoanSettled,
   withNewsTold,
+  withRivalRemembered,
   withView,
 } from './transitions.ts';
 
@@ -260,7 +261,7 @@ export class ServiceReconciler {
   async #tell(before: VmRecord, newest: HostVm): Promise<VmRecord> {
     const { hosts, host, records, now } = this.#options;
     const { id, state, hostname, news } = before;
-    let record = withView(before, newest);
+    let record = withView(withRivalRemembered(before, newest, host), newest);
     const update = async (change: HostVmChange) => (record = withView(record, await this.#update(record, change)));
 
     const migration = this.outcomeOf(record);

@@ -73,6 +73,8 @@ export interface VmRecord {
   readonly hasDeparted?: true | undefined;
   /** Whether the guest has stopped here for a reason that is not known yet, and may therefore have migrated away. */
   readonly isStopUnexplained?: true | undefined;
+  /** Whether the VM could not start from the cache when a restore began, because another host may have been running it. */
+  readonly mayRunElsewhere?: true | undefined;
   /** Whether the VM was probably in a cache that has been lost; see {@link ./unseen.ts}. */
   readonly wasForgotten?: true | undefined;
   /** Whether the agent has learned of the VM from a restored backup. */
@@ -142,10 +144,12 @@ export function isHome({ vm, awaited }: HostVm, host: string): boolean {
 }
 
 /** Whether the record shows that no other host has run the VM since this one, so that the VM may start without the service. */
-export function ranHereLast({ state, view, news, hasDeparted, isStopUnexplained }: VmRecord, host: string): boolean {
+export function ranHereLast(record: VmRecord, host: string): boolean {
+  const { state, view, news, hasDeparted, isStopUnexplained, mayRunElsewhere } = record;
+  if (hasDeparted || isStopUnexplained || mayRunElsewhere) return false;
   // A guest that was migrating away and has stopped here is probably running on the target.
   const isHere = view.vm.host === host && view.vm.migrating_to === null;
-  return (isHere || state === 'incoming' || news.hasArrived === true) && !hasDeparted && !isStopUnexplained;
+  return isHere || state === 'incoming' || news.hasArrived === true;
 }
 
 /**

@@ -8,8 +8,9 @@ import { isGuarded, type VmRecord } from './record.ts';
  * discards files with a version that it does not know, and a released version never gains a field (test/compatibility checks that).
  */
 const VERSION = 3;
-/** The version of a record with an address that has `mayBeStatic`. Few records have one, so going back to 1.2.0 keeps all the others. */
-const VERSION_WITH_STATIC = 4;
+/** The version of a record with one of the `RARE_FLAGS`. Few records have one, so going back to 1.2.0 keeps all the others. */
+const VERSION_WITH_RARE_FLAG = 4;
+const RARE_FLAGS: readonly string[] = ['mayBeStatic', 'mayRunElsewhere'];
 
 /** Checks the content of a file, and converts it to the current version. */
 type Reader = (content: unknown, version: number) => unknown;
@@ -68,14 +69,15 @@ export const READERS = {
 
 export function formatFile(content: object): string {
   const text = JSON.stringify(content);
-  return `{"version":${text.includes('"mayBeStatic":true') ? VERSION_WITH_STATIC : VERSION},"content":${text}}`;
+  const hasRareFlag = RARE_FLAGS.some((flag) => text.includes(`"${flag}":true`));
+  return `{"version":${hasRareFlag ? VERSION_WITH_RARE_FLAG : VERSION},"content":${text}}`;
 }
 
 /** @throws Error with the reason why the file is not usable */
 export function parseFile(text: string, reader: Reader): unknown {
   const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
-  if (version !== 1 && version !== 2 && version !== VERSION && version !== VERSION_WITH_STATIC) {
-    throw new Error(`its version is not between 1 and ${VERSION_WITH_STATIC}`);
+  if (version !== 1 && version !== 2 && version !== VERSION && version !== VERSION_WITH_RARE_FLAG) {
+    throw new Error(`its version is not between 1 and ${VERSION_WITH_RARE_FLAG}`);
   }
   return reader(content, version);
 }

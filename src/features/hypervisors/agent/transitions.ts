@@ -14,6 +14,7 @@
  *     flag                set by                        cleared by
  *     hasDeparted         asDeparted, withEnding        asAdmitted, withLoan
  *     isStopUnexplained   asStopped, asOutdated         asAdmitted, withLoan, withEnding, asStayed
+ *     mayRunElsewhere     withRivalRemembered           asAdmitted, withLoan, withView
  *     isBorrowed          withLoan                      asAdmitted, withoutLoan, withLoanSettled
  *     isForced            asForced, withForcedStart     asStarted, for a new guest
  *     isMissing           withMissing                   withMissing
@@ -84,6 +85,7 @@ export function asAdmitted(started: VmRecord, view: HostVm, kept: readonly Serve
     isBorrowed: undefined,
     hasDeparted: undefined,
     isStopUnexplained: undefined,
+    mayRunElsewhere: undefined,
   };
 }
 
@@ -108,6 +110,7 @@ export function withLoan(started: VmRecord, view: HostVm, now: number): VmRecord
     isBorrowed: true,
     hasDeparted: undefined,
     isStopUnexplained: undefined,
+    mayRunElsewhere: undefined,
   };
 }
 
@@ -205,7 +208,21 @@ export function withoutRemovedNics(record: VmRecord): VmRecord {
 // What the service says, and what it has learned
 
 export function withView(record: VmRecord, view: HostVm): VmRecord {
-  return { ...record, view };
+  // Once all hosts have reported, the view shows again whether another host may run the VM.
+  return { ...record, view, mayRunElsewhere: view.awaited === undefined ? undefined : record.mayRunElsewhere };
+}
+
+/**
+ * Keeps a restore from making a VM able to start from the cache. A view can have addresses for this host and yet name another host, which
+ * may still run the guest. Only a hold tells the service of that host, and the backup may lack the hold.
+ *
+ * @param record the record, whose view `newest` is about to replace
+ */
+export function withRivalRemembered(record: VmRecord, newest: HostVm, host: string): VmRecord {
+  const { vm, awaited } = record.view;
+  const beginsRestore = newest.awaited === 'this_host' && awaited !== 'this_host';
+  const hasRival = vm.nics.length > 0 && vm.host !== host && vm.migrating_to === null;
+  return beginsRestore && hasRival && !isLive(record) ? { ...record, mayRunElsewhere: true } : record;
 }
 
 /** Makes a VM need the service for its next start, because it may have left this host or lost an address since the record was written. */
