@@ -7,7 +7,15 @@ import { withEntries } from './entries.ts';
 import type { FeedFollower } from './follower.ts';
 import { withImages, withRun } from './memory.ts';
 import type { ServiceReconciler } from './reconciler.ts';
-import { hasStartedBefore, type Image, type ImageName, isLive, type VmRecord, type VmState } from './record.ts';
+import {
+  hasStartedBefore,
+  type Image,
+  type ImageName,
+  isLive,
+  type VmRecord,
+  type VmState,
+  type VrfAddress,
+} from './record.ts';
 import type { Records } from './records.ts';
 import type { RunningGuests } from './running-guests.ts';
 import type { LocalNic } from './local-vm.ts';
@@ -66,6 +74,7 @@ export interface VmInspection {
 }
 
 interface KnownVmsOptions {
+  readonly host: string;
   readonly records: Records;
   readonly book: AddressBook;
   readonly reconciler: ServiceReconciler;
@@ -81,6 +90,7 @@ interface KnownVmsOptions {
  * VMs without a record, and work without the service, which learns of them later.
  */
 export class KnownVms {
+  readonly #host: string;
   readonly #records: Records;
   readonly #book: AddressBook;
   readonly #reconciler: ServiceReconciler;
@@ -92,7 +102,8 @@ export class KnownVms {
   /** The IDs of the VMs that the last inspection has covered. */
   #inspected: ReadonlySet<string> = new Set();
 
-  constructor({ records, book, reconciler, follower, unservedNics, running, now }: KnownVmsOptions) {
+  constructor({ host, records, book, reconciler, follower, unservedNics, running, now }: KnownVmsOptions) {
+    this.#host = host;
     this.#records = records;
     this.#book = book;
     this.#reconciler = reconciler;
@@ -206,9 +217,13 @@ export class KnownVms {
     await this.#tell(id);
   }
 
-  /** Stops serving the addresses that were borrowed from a peer, once the VM no longer runs here. */
-  async returnLoan(id: string): Promise<void> {
-    await this.#change(id, withoutLoan);
+  /**
+   * Stops serving the addresses that were borrowed from a peer, once the VM no longer runs here.
+   *
+   * @param offered the addresses in this host's own offer for the VM; see {@link withoutLoan}
+   */
+  async returnLoan(id: string, offered: readonly VrfAddress[]): Promise<void> {
+    await this.#change(id, (record) => withoutLoan(record, this.#host, offered));
     if (this.#follower.isConnected) await this.#reconciler.reconcile(id);
   }
 

@@ -12,7 +12,8 @@
  * The flags are independent of the state. record.ts says what each one means.
  *
  *     flag                set by                        cleared by
- *     hasDeparted         asDeparted, withEnding        asAdmitted, withLoan
+ *     hasDeparted         asDeparted, withEnding,       asAdmitted, withLoan
+ *                         withoutLoan
  *     isStopUnexplained   asStopped, asOutdated         asAdmitted, withLoan, withEnding, asStayed
  *     mayRunElsewhere     withRivalRemembered           asAdmitted, withLoan, withView
  *     isBorrowed          withLoan                      asAdmitted, withoutLoan, withLoanSettled
@@ -114,9 +115,20 @@ export function withLoan(started: VmRecord, view: HostVm, now: number): VmRecord
   };
 }
 
-export function withoutLoan(record: VmRecord): VmRecord {
+/**
+ * Ends a loan after its guest has stopped. If this host offers the addresses itself, the record keeps them as for a VM that has left:
+ * peers can still claim them, so this host must protect them after a restore.
+ *
+ * @param offered the addresses in this host's own offer for the VM
+ */
+export function withoutLoan(record: VmRecord, host: string, offered: readonly VrfAddress[]): VmRecord {
   if (!record.isBorrowed) return record;
-  return { ...record, view: { ...newRecord(record.id).view, held: record.view.held }, dhcp: [], isBorrowed: undefined };
+
+  const { view } = record;
+  const settled = withLoanSettled(record);
+  const isOwn = view.dhcp.every((entry) => includes(offered, entry) && !includes(view.held, entry));
+  if (isOwn) return asDeparted(withView(settled, { ...view, vm: { ...view.vm, host } }));
+  return { ...settled, view: { ...newRecord(record.id).view, held: view.held }, dhcp: [] };
 }
 
 export function asForced(record: VmRecord): VmRecord {

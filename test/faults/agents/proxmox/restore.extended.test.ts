@@ -192,3 +192,90 @@ it('names the guest on a dead node whose hold blocks a disputed address, and the
     assert.equal(service.ledger.grantsOf(vm.uuid)[0]?.ip, ip);
     assert.equal(await problemsOf(home), '');
   }));
+
+/**
+ * Starts a VM on its node, moves it away and back, and starts and stops it there without the service. The node has seen the VM leave, so
+ * it starts the VM from its own offer. It stays cut off from the service.
+ */
+async function runFromOwnOffer(cluster: Cluster, vm: Vm, home: Node, other: Node): Promise<string> {
+  const { stage } = cluster;
+  cluster.move(vm, home);
+  await stage.wait(5000);
+  await home.start(vm);
+  const ip = vm.ip!;
+  await stage.wait(STEADY_MS);
+
+  vm.ip = vm.run = undefined;
+  cluster.move(vm, other);
+  await stage.wait(5000);
+
+  home.link.weather = 'refusing';
+  await cluster.service.crash();
+  cluster.move(vm, home);
+  await stage.wait(5000);
+  await home.start(vm);
+  assert.ok(cluster.history.at(-1)!.files.has(`${home.name}/claim/${vm.uuid}`));
+
+  vm.ip = vm.run = undefined;
+  await stage.wait(5000);
+  return ip;
+}
+
+it('a VM that has run from the offer of its own node can fail over while a restore waits for another node', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, false);
+    const { service, admin, nodes } = cluster;
+    const [home, other, absent] = nodes;
+    const vm = cluster.vms[0]!;
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const node of nodes) node.boot();
+    const ip = await runFromOwnOffer(cluster, vm, home, other);
+
+    absent.powerOff();
+    service.restore(service.backUp());
+    await service.start();
+    home.link.weather = 'fine';
+    await stage.wait(STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, [absent.name]);
+
+    home.powerOff();
+    cluster.move(vm, other);
+    await stage.wait(5000);
+    await other.start(vm);
+    assert.equal(vm.ip, ip);
+  }));
+
+it('a node protects an address that the backup lacks if a peer claims an offer from which the node itself has run the VM', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, false);
+    const { service, admin, nodes } = cluster;
+    const [home, other] = nodes;
+    const vm = cluster.vms[0]!;
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const node of nodes) node.boot();
+    await stage.wait(STEADY_MS);
+    const backup = service.backUp();
+    const ip = await runFromOwnOffer(cluster, vm, home, other);
+
+    service.restore(backup);
+    await service.start();
+    await stage.wait(STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, [home.name]);
+
+    // The peer has recovered from the restore, and cannot report its start.
+    other.link.weather = 'refusing';
+    cluster.move(vm, other);
+    await stage.wait(5000);
+    await other.start(vm);
+    assert.equal(vm.ip, ip);
+
+    home.link.weather = 'fine';
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    const holds = service.ledger.holds.map((hold) => [hold.ip, hold.vmId]);
+    assert.deepEqual(holds, [[ip, vm.uuid]]);
+  }));

@@ -1,7 +1,7 @@
 import { ApiError } from '../../../../client/client.ts';
 import type { Agent, VmInspection } from '../agent.ts';
 import { hasNic } from '../hooks/nics.ts';
-import { hasNeverStarted } from '../record.ts';
+import { hasNeverStarted, type VrfAddress } from '../record.ts';
 import type { Process, ProxmoxCluster } from './cluster.ts';
 import { isBlank, usesHookscript, type VmConfig } from './config.ts';
 import type { ProxmoxGuest } from './guests.ts';
@@ -38,8 +38,11 @@ export class GuestSteps {
     const local = configs.filter(({ node }) => node === cluster.node);
     const user = activeOf(local, processes) ?? local.find(({ images }) => images.length > 0);
     if (!user && processes.length === 0) {
+      // Read the offer in a step of its own, so that no hook can start the VM between the read and the return of the loan.
+      let offered: readonly VrfAddress[] = [];
+      yield async () => (offered = await this.#hooks.takeovers.offeredHere(id, cluster));
       yield () => agent.vms.stopped(id);
-      yield () => agent.vms.returnLoan(id);
+      yield () => agent.vms.returnLoan(id, offered);
     }
     const guest = user && this.#hooks.guests.of(user, { vms: configs });
     // Do not register a guest that is migrating, because the service would treat the request as the end of the migration.

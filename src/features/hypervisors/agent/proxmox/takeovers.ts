@@ -164,6 +164,12 @@ export class ProxmoxTakeovers implements Peers {
     return { view: offer.view, claim, lender: this.#hostOf(newest.node, cluster) };
   }
 
+  /** The addresses in this node's own offer for a VM. */
+  async offeredHere(id: string, { node }: ProxmoxMembership): Promise<readonly VrfAddress[]> {
+    const [offer] = await this.#find([node], 'offer', id);
+    return offer?.content?.view.dhcp ?? [];
+  }
+
   /** The VMIDs with this UUID that have started on other nodes from an offer. The service may not know of those starts. */
   async claimants(id: string, cluster: ProxmoxMembership): Promise<string[]> {
     return vmidsOf(await this.#find(othersOf(cluster), 'claim', id));
