@@ -65,9 +65,9 @@ export function heirsOf(hosts: HostTable, name: string, { id }: Network): string
 }
 
 /**
- * Makes the heirs of a dying host register their VMs again, if that host has not reported since a restore. The host may have offered VMs
- * for failover that the backup lacks, so no hold can protect their addresses. The service therefore waits until the heirs have removed
- * those offers, and have registered any VMs that were started from them.
+ * Makes the heirs of a dying host register their VMs again, if that host has not reported since a restore or still disputes an address. The
+ * host may have offered addresses for failover that the backup lacks. No hold protects them, and a dispute ends with its host. The service
+ * therefore waits until the heirs have removed those offers, and have registered any VMs that were started from them.
  */
 export function decideAwaitedHeirs(
   hosts: HostTable,
@@ -76,7 +76,7 @@ export function decideAwaitedHeirs(
   origin: Origin,
 ): HostEvent[] {
   const restoredAt = hosts.all.get(name)?.report.restored_at;
-  if (restoredAt === undefined || !hosts.mustRegister(name)) return [];
+  if (restoredAt === undefined) return [];
   const heirs = new Set(networks.flatMap((network) => heirsOf(hosts, name, network)));
   // An agent recovers once per value of `restored_at`, so the value must be new. It changes only slightly, because it is also used to
   // tell which allocations come from the backup.

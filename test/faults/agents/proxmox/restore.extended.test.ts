@@ -279,3 +279,74 @@ it('a node protects an address that the backup lacks if a peer claims an offer f
     const holds = service.ledger.holds.map((hold) => [hold.ip, hold.vmId]);
     assert.deepEqual(holds, [[ip, vm.uuid]]);
   }));
+
+/** Leaves a node powered off after it has disputed an address that the backup lacks, and before it has removed its offer of that address. */
+async function failDuringDispute(cluster: Cluster, vm: Vm, home: Node, ip: string): Promise<void> {
+  const { stage, service, admin, nodes } = cluster;
+  await stage.wait(1);
+  await service.start();
+  await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+  for (const node of nodes) node.boot();
+  cluster.move(vm, home);
+  await stage.wait(5000);
+  await home.start(vm);
+  await stage.wait(STEADY_MS);
+  const backup = service.backUp();
+
+  vm.ip = vm.run = undefined;
+  const nics = [{ name: 'eth0', mac: vm.mac, networks: ['lan'], ips: [ip] }];
+  await admin.vms.set(vm.uuid, { nics, replace: true });
+  await stage.wait(STEADY_MS);
+
+  await service.crash();
+  service.restore(backup);
+  await service.start();
+  assert.ok(await stage.until(() => service.ledger.disputes.length > 0, STEADY_MS, 1));
+  home.powerOff();
+  await stage.wait(STEADY_MS);
+  assert.deepEqual(service.ledger.awaited, []);
+  assert.ok(cluster.history.at(-1)!.files.get(`${home.name}/offer/${vm.uuid}`)?.includes(ip));
+}
+
+it('no other VM gets the disputed address of a dead node until its offer is removed', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, false);
+    const { service, admin, nodes } = cluster;
+    const [home, ...heirs] = nodes;
+    const vm = cluster.vms[0]!;
+    const ip = '10.0.0.22';
+    const allocate = () => admin.allocations.create({ network: 'lan', vm_id: 'new', ip });
+    await failDuringDispute(cluster, vm, home, ip);
+
+    for (const { link } of heirs) link.weather = 'refusing';
+    await admin.hosts.declareDead(home.name, { force: true });
+    await assert.rejects(allocate(), { code: 'agents_pending' });
+
+    for (const { link } of heirs) link.weather = 'fine';
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    assert.ok(!cluster.history.at(-1)!.files.has(`${home.name}/offer/${vm.uuid}`));
+    await allocate();
+  }));
+
+it('a node takes over the dispute of a dead node if it has started the VM from the offer of that node', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, false);
+    const { service, admin, nodes } = cluster;
+    const [home, other] = nodes;
+    const vm = cluster.vms[0]!;
+    const ip = '10.0.0.22';
+    await failDuringDispute(cluster, vm, home, ip);
+
+    cluster.move(vm, other);
+    await stage.wait(5000);
+    await other.start(vm);
+    assert.equal(vm.ip, ip);
+
+    service.onCommit = () => cluster.check();
+    await admin.hosts.declareDead(home.name, { force: true });
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    const disputes = service.ledger.disputes.map((dispute) => [dispute.ip, dispute.host]);
+    assert.deepEqual(disputes, [[ip, other.name]]);
+  }));
