@@ -83,10 +83,11 @@ export function decideAwaitedHeirs(
   const restored_at = restoredAt + 1 + [...hosts.all.values()].filter(({ death }) => death).length;
   return [...heirs]
     .flatMap((heir) => hosts.all.get(heir) ?? [])
-    .flatMap(({ report: { disputed: _, inventory: _unchanged, ...report }, resumption }) => [
+    .flatMap(({ report: { disputed, inventory: _unchanged, ...report }, resumption }) => [
       { ...report, seen_at: report.seen_at ?? report.at, restored_at, ...origin },
-      // The new value would otherwise bring back a wait that an operator has ended.
-      ...(resumption ? [{ ...resumption, ...origin }] : []),
+      // The new value would otherwise bring back a wait that an operator has ended. An heir with disputes has reported since then,
+      // and must be awaited, because only the wait protects those addresses until it reports them again.
+      ...(resumption && !disputed ? [{ ...resumption, ...origin }] : []),
     ]);
 }
 

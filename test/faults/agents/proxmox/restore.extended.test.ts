@@ -350,3 +350,42 @@ it('a node takes over the dispute of a dead node if it has started the VM from t
     const disputes = service.ledger.disputes.map((dispute) => [dispute.ip, dispute.host]);
     assert.deepEqual(disputes, [[ip, other.name]]);
   }));
+
+it('the dispute of a node stays protected when a peer is declared dead, although an operator had ended the wait for that node', () =>
+  assertSeedsPass(1, 1, async (stage, routes) => {
+    const cluster = new Cluster(stage, routes, false);
+    const { service, admin, nodes } = cluster;
+    const [home, other, dead] = nodes;
+    const vm = cluster.vms[0]!;
+    const ip = '10.0.0.22';
+    await stage.wait(1);
+    await service.start();
+    await admin.networks.add({ name: 'lan', cidr: '10.0.0.0/26', gateway: '10.0.0.1', unique_mac: true });
+    for (const node of nodes) node.boot();
+    cluster.move(vm, home);
+    await stage.wait(5000);
+    await home.start(vm);
+    const backup = service.backUp();
+
+    vm.ip = vm.run = undefined;
+    const nics = [{ name: 'eth0', mac: vm.mac, networks: ['lan'], ips: [ip] }];
+    await admin.vms.set(vm.uuid, { nics, replace: true });
+    await stage.wait(STEADY_MS);
+    await home.start(vm);
+
+    dead.powerOff();
+    await service.crash();
+    service.restore(backup);
+    home.link.weather = other.link.weather = 'refusing';
+    await service.start();
+    await admin.hosts.resume();
+    home.link.weather = other.link.weather = 'fine';
+    await stage.wait(2 * STEADY_MS);
+    assert.equal(service.ledger.disputes[0]?.ip, ip);
+
+    service.onCommit = () => cluster.check();
+    await admin.hosts.declareDead(dead.name, { force: true });
+    await stage.wait(2 * STEADY_MS);
+    assert.deepEqual(service.ledger.awaited, []);
+    assert.equal(service.ledger.disputes[0]?.ip, ip);
+  }));
