@@ -92,7 +92,7 @@ export class HostVms {
       const found = await findLastStart(options, scope, domain, request);
       const cleared = await this.#takeovers.clear(scope, { ...domain, past }, { ...request, lastStart: found });
       // Asking a host renews its hold, and the last start applies only to the holds that it was found with.
-      const lastStart = found && cleared.vacated?.length ? await findLastStart(options, scope, domain, request) : found;
+      const lastStart = found && cleared.vacated ? await findLastStart(options, scope, domain, request) : found;
       return () => {
         const current = { ...domainNow(), past };
         const decided = declarationFor(options, scope, current, { ...cleared, lastStart });

@@ -65,7 +65,7 @@ export class HostTakeovers {
 
   /**
    * Returns the hosts among `members` that block a request. Throws if the request would be refused anyway, so that the caller does not wait
-   * for those hosts in vain.
+   * for those hosts in vain. The VM's last start excuses no member, because a member can be asked.
    */
   #obstacles(
     scope: Scope,
@@ -73,9 +73,10 @@ export class HostTakeovers {
     { request, existing }: VmSituation,
     members: readonly string[],
   ): string[] {
+    const lastStart = request.lastStart && { ...request.lastStart, hosts: [...request.lastStart.hosts, ...members] };
     for (const vacated: string[] = []; ;) {
       try {
-        const declaration = declarationFor(this.#options, scope, domain, { ...request, vacated });
+        const declaration = declarationFor(this.#options, scope, domain, { ...request, lastStart, vacated });
         placementOf({ ...scope, host: undefined }, declaration, existing);
         return vacated;
       } catch (error) {
@@ -106,6 +107,10 @@ export class HostTakeovers {
     };
     if (!(await soon(hasAnswered))) return true;
     if (!hosts.all.get(host)?.report.reports_guests) return false;
+    // If the VM has started elsewhere since, an unchecked hold is no obstacle. The declaration itself decides that; see `formerHostsOf`.
+    const held = holdFor(host, address);
+    const hasLeft = situation.request.lastStart?.hosts.includes(host) === false;
+    if (hasLeft && held && keptBy(hosts, host, held) === 'unchecked') return false;
 
     const guest = () => this.#guestOn(host, current());
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),

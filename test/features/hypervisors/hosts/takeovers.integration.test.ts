@@ -146,27 +146,39 @@ describe('a living host in a fenced group', () => {
     await hv2.declare(1, { force: true });
     await admin.fencedGroups.set('ha', { ...GROUP, hosts });
     await admin.vms.delete('vm1');
-    const keep = async (by) => hv1.report({ kept: [{ id: (await hv1.held(1))[0], by }], reports_guests: true });
-    return { admin, hv1, hv2, hv3, keep };
+    return { app, admin, hv1, hv2, hv3 };
   }
 
-  for (const [where, hosts] of [
-    ['within', ['hv1', 'hv2', 'hv3']],
-    ['outside', ['hv2', 'hv3']],
-  ]) {
-    it(`a host ${where} the group that cannot check its hold does not block a deleted VM that has started elsewhere since`, async (t) => {
-      const { admin, hv3, keep } = await deleteAfterMove(t, hosts);
-      await keep('unchecked');
-      // hv2 is asked, which renews the hold that it shares with hv1, and stays silent.
-      await hv3.declare(1);
-      assert.equal((await admin.vms.get('vm1')).host, 'hv3');
-    });
-  }
+  it('a host that cannot check its hold does not block a deleted VM that has started elsewhere since', async (t) => {
+    const { admin, hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
+    await startWhileKept(hv2, hv1, 'unchecked');
+    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
+  });
 
-  it('a host that still runs a deleted VM blocks it, even if the VM has started elsewhere since', async (t) => {
-    const { hv1, hv2, keep } = await deleteAfterMove(t, GROUP.hosts);
-    await keep('running');
+  it('a host outside the group does not block a deleted VM that has started elsewhere since', async (t) => {
+    const { admin, hv3 } = await deleteAfterMove(t, ['hv2', 'hv3']);
+    // hv2 is asked, which renews the hold that it shares with hv1, and stays silent.
+    await hv3.declare(1);
+    assert.equal((await admin.vms.get('vm1')).host, 'hv3');
+  });
+
+  it('a host that still runs a deleted VM is asked and blocks it, even if the VM has started elsewhere since', async (t) => {
+    const { hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
     await assert.rejects(startWhileKept(hv2, hv1, 'running'), { code: 'host_mismatch' });
+  });
+
+  it('a host blocks a deleted VM that it has started again while it was being asked', async (t) => {
+    const { app, admin, hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
+    await hv2.confirm(1);
+    const [before] = await hv1.held(1);
+    const startAgain = async () => {
+      await until('hv1 is asked', async () => (await hv1.held(1)).find((each) => each !== before));
+      app.pass(1000);
+      await hv1.declare(1);
+      await admin.vms.delete('vm1');
+      await hv1.report({ kept: (await hv1.held(1)).map((id) => ({ id, by: 'unchecked' })), reports_guests: true });
+    };
+    await Promise.all([assert.rejects(hv2.declare(1), { code: 'host_mismatch' }), startAgain()]);
   });
 
   it('a host that cannot check its hold blocks a deleted VM that has last started there', async (t) => {
