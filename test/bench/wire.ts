@@ -39,6 +39,10 @@ export class Wire {
     });
   }
 
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
   /** After it has rejected, the connection is of no use. @param path below `/api/v1` */
   ask(method: 'POST' | 'DELETE', path: string, body?: object): Promise<Answer> {
     const text = body === undefined ? '' : JSON.stringify(body);

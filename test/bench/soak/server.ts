@@ -56,10 +56,10 @@ export async function ageServer({ folder, quick }: Options, progress: Progress):
     const target = { server, url, ca: readFileSync(join(data, 'tls', CA_CERTIFICATE)) };
     const readings: Reading[] = [];
     for (let visit = 1; visit <= visits; visit++) {
-      const wires = await Promise.all(Array.from({ length: connections }, () => Wire.open(url, LIMIT_MS, target.ca)));
+      const wires = await Promise.all(Array.from({ length: connections }, () => openWire(target)));
       for (let wave = 0; wave < waves; wave++) {
         await server.skip((DAYS * DAY_MS) / (visits * waves));
-        await runWave(server, wires, vms);
+        await runWave(target, wires, vms);
       }
       for (const wire of wires) wire.close();
       await disconnectEarly(target);
@@ -84,7 +84,12 @@ function isIndexed(data: string): boolean {
   return count('.index.json') === count('.jsonl') - 1;
 }
 
-async function runWave(server: Probed, wires: readonly Wire[], length: number): Promise<void> {
+function openWire({ url, ca }: Target): Promise<Wire> {
+  return Wire.open(url, LIMIT_MS, ca);
+}
+
+/** @param wires any that the server has closed are replaced; on a busy machine, a connection can stay idle for too long */
+async function runWave(target: Target, wires: Wire[], length: number): Promise<void> {
   const vms = Array.from({ length }, (_, index) => {
     const vm_id = randomUUID();
     const mac = ['02', ...vm_id.slice(-10).match(/../g)!].join(':');
@@ -92,15 +97,16 @@ async function runWave(server: Probed, wires: readonly Wire[], length: number): 
   });
   const askAll = (requests: readonly Parameters<Wire['ask']>[]): Promise<unknown> => {
     const waiting = requests.values();
-    const send = async (wire: Wire): Promise<void> => {
+    const send = async (_: Wire, index: number): Promise<void> => {
       for (const request of waiting) {
-        const { status, text } = await wire.ask(...request);
+        if (wires[index].isClosed) wires[index] = await openWire(target);
+        const { status, text } = await wires[index].ask(...request);
         assert.ok(status < 300, text);
       }
     };
     return Promise.all(wires.map(send));
   };
-  await server.timed(length, () =>
+  await target.server.timed(length, () =>
     askAll(
       vms.map((vm) =>
         vm.ttl ? ['POST', '/allocations', { ...vm, network: 'default' }] : ['POST', '/ip/allocate', vm],
