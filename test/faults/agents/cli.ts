@@ -2,6 +2,7 @@ import { Writable } from 'node:stream';
 import { allocationEdit } from '../../../src/cli/commands/allocation.ts';
 import { HOST_COMMANDS } from '../../../src/cli/commands/host.ts';
 import { release } from '../../../src/cli/commands/release.ts';
+import { reservationDelete } from '../../../src/cli/commands/reservation.ts';
 import { VM_COMMANDS } from '../../../src/cli/commands/vm.ts';
 import { errorReportOf } from '../../../src/cli/exit.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -11,7 +12,7 @@ import { inputOf } from '../../../src/cli/parse/program.ts';
 import { ApiError } from '../../../src/client/client.ts';
 import type { Site } from './site.ts';
 
-const commands = [...HOST_COMMANDS, ...VM_COMMANDS, allocationEdit, release];
+const commands = [...HOST_COMMANDS, ...VM_COMMANDS, allocationEdit, release, reservationDelete];
 
 /** Runs a real command with the operator's client. @param line without `ippool` @throws PoolError `usage` */
 export async function ippool({ admin }: Pick<Site, 'admin'>, line: string): Promise<{ isOk: boolean; text: string }> {

@@ -65,7 +65,11 @@ const REMEDIES: readonly Remedy[] = [
       return { text: name, run: () => void (dnsmasq.prefixLength = Number(length)) };
     },
   },
-  { name: 'free the address of a host', words: /\bip (\S+) is reserved: .* wait five minutes/, act: freeHostAddress },
+  {
+    name: 'free the address of a host',
+    words: /\bip (\S+) is reserved: .* delete its reservation/,
+    act: freeHostAddress,
+  },
   {
     name: 'remove an address from a host',
     words: /remove the address from the host/,
@@ -136,13 +140,16 @@ function command(site: Site, line: string): Action {
   return { text: `(ippool ${line})`, run };
 }
 
-function freeHostAddress({ machines, stage, service }: Site, _: Machine, [ip]: string[]): Action {
-  const run = async () => {
-    for (const machine of machines) machine.addresses = machine.addresses.filter((each) => each !== ip);
-    await stage.wait(6 * 60_000); // the five minutes begin with the host's next report
-    await service.run?.releaseExpired();
+/** The operator tries the deletion again if the host renews the reservation before it has noticed the change. */
+function freeHostAddress(site: Site, _: Machine, [ip]: string[]): Action {
+  const { text, run } = command(site, `reservation delete ${ip}`);
+  return {
+    text,
+    run: () => {
+      for (const machine of site.machines) machine.addresses = machine.addresses.filter((each) => each !== ip);
+      return run();
+    },
   };
-  return { text: ip!, run };
 }
 
 /** A guest may still use the address. The pool must then hold it, as after any other release. */

@@ -92,8 +92,8 @@ describe('a disputed address of a VM that a user has entered', () => {
     await admin.hosts.declareDead('hv1', { force: true });
     await admin.vms.delete('entered');
     const hv2 = clientWith(await tokenOf('hv2')).hosts;
-    const reportOwn = (ip: string) => hv2.report('hv2', { bindings: [{ networks: ['lan'] }], addresses: [ip] });
-    await reportOwn(IP);
+    const reportOwn = (addresses) => hv2.report('hv2', { bindings: [{ networks: ['lan'] }], addresses });
+    await reportOwn([IP]);
     awaitHosts(app, 'hv1');
     await hv.start();
     await hv.inspect();
@@ -103,9 +103,7 @@ describe('a disputed address of a VM that a user has entered', () => {
     };
     assert.match(await problems(), /host itself: hv2\. If the host does not need it, remove it there/);
 
-    await reportOwn('10.9.0.9');
-    app.pass(300_000);
-    await app.networks.sweep({ actor: 'ippool', requestId: 'sweep' });
+    await reportOwn([]);
     assert.equal(await problems(), '');
     assert.equal((await admin.vms.get('entered')).nics[0]?.addresses[0]?.ip, IP);
   });

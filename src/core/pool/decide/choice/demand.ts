@@ -120,10 +120,10 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
   throw new PoolError('address_reserved', text, { ...details, set_aside });
 }
 
-/** Says how to free a hypervisor's own address. Deleting its reservation would not help, because the host's next report renews it. */
+/** Says how to free a hypervisor's own address. While the host has the address, its next report would renew the reservation. */
 function hostAdvice({ reservationIndex }: Network, offset: bigint): string {
   const isOfHost = reservationIndex.at(offset).some(({ kind }) => kind === 'host');
-  return isOfHost ? '. If the host does not need it, remove it there, and wait five minutes' : '';
+  return isOfHost ? '. If the host does not need it, remove it there, and then delete its reservation' : '';
 }
 
 /** Says how to turn the exclusion at an offset into a reservation. The reservation comes first, so that the range is never open to VMs. */
