@@ -1,6 +1,6 @@
 // @ts-check
 // Runs esbuild on the sources, and describes the packages that end up in dist/.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { builtinModules, createRequire } from 'node:module';
 import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -134,6 +134,13 @@ const LAZY = {
 };
 
 /**
+ * The arguments with which Koa calls these functions while it loads. The build stores the results, so that these calls do not run the package.
+ *
+ * @type {Record<string, string[]>}
+ */
+const EARLY_CALLS = { 'mime-types.contentType': ['bin', 'html', 'json', 'text'] };
+
+/**
  * Runs each package of {@link LAZY} at the first call of one of its functions, which many processes never make.
  *
  * @type {import('esbuild').Plugin}
@@ -150,11 +157,14 @@ const lazyPackages = {
         pluginData: importer,
       }));
       onLoad({ filter, namespace: 'lazy' }, ({ pluginData: importer }) => {
-        const file = JSON.stringify(firstCopyOf(name, importer));
-        const lines = functions.map(
-          (each) =>
-            `const _${each} = (...args) => (real ??= require(${file})).${each}(...args); export { _${each} as ${each} };`,
-        );
+        const file = firstCopyOf(name, importer);
+        const lines = functions.map((each) => {
+          const early = EARLY_CALLS[`${name}.${each}`] ?? [];
+          const results = early.map((argument) => [argument, createRequire(importer)(file)[each](argument)]);
+          return `const ${each}Results = /* @__PURE__ */ new Map(${JSON.stringify(results)});
+            const _${each} = (...args) => ${each}Results.get(args[0]) ?? (real ??= require(${JSON.stringify(file)})).${each}(...args);
+            export { _${each} as ${each} };`;
+        });
         return { contents: ['let real;', ...lines].join('\n'), resolveDir: ROOT };
       });
     }
@@ -283,10 +293,20 @@ export function licenseTexts(packages) {
     .map(({ name, version, license, folder }) => {
       const files = readdirSync(join(ROOT, folder)).filter((file) => /^(licen[cs]e|notice|copying)/i.test(file));
       const texts = files.map((file) => readFileSync(join(ROOT, folder, file), 'utf8').trim());
-      return [`${name} ${version} (${license})`, ...texts].join('\n\n');
+      return [`${name} ${version} (${license})`, ...texts, ...copiedNotices(folder)].join('\n\n');
     })
     .join(`\n\n${'-'.repeat(80)}\n\n`)
     .concat('\n');
+}
+
+/**
+ * Returns the copyright notices of the packages that a package has copied into lib/node_modules. Koa's license file omits them.
+ *
+ * @param {string} folder @returns {string[]}
+ */
+function copiedNotices(folder) {
+  const files = globSync('lib/node_modules/**/*.js', { cwd: join(ROOT, folder) }).sort();
+  return files.flatMap((file) => readFileSync(join(ROOT, folder, file), 'utf8').match(/\/\*![^]*?\*\//g) ?? []);
 }
 
 /**
@@ -313,8 +333,11 @@ function lockedPackages() {
   return JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8')).packages;
 }
 
-/** The folder of a package in the path of one of its files; it may be inside that of another. */
-const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+/;
+/**
+ * The folder of a package in the path of one of its files; it may be inside that of another. Code that a package has copied into its
+ * own folders, such as koa/lib/node_modules/vary, has no package.json and counts as part of that package.
+ */
+const PACKAGE = /^.*?node_modules\/(?:@[^/]+\/)?[^/]+(?:\/node_modules\/(?:@[^/]+\/)?[^/]+)*/;
 
 /** @param {string} folder @returns {Package} */
 function packageIn(folder) {

@@ -34,7 +34,9 @@ describe('dist/', () => {
   it('dist/ includes the license of each bundled package', () => {
     const licenses = read('dist/LICENSES.txt');
     for (const { name, version } of components) assert.ok(licenses.includes(`${name} ${version} (`), name);
-    assert.match(licenses, /^koa 3.*\n\n.*MIT License/m);
+    assert.match(licenses, /^koa 4.*\n\n.*MIT License/m);
+    for (const copied of ['encodeurl', 'fresh', 'vary'])
+      assert.ok(licenses.includes(`* ${copied}\n* Copyright`), copied);
   });
 
   // esbuild gives such a file only a default export, so any other name would work in the sources and be undefined here.

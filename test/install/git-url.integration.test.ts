@@ -32,7 +32,7 @@ describe('a git URL, installed as a dependency', () => {
   });
 
   it('`npm ls` shows koa after an installation from a git URL', async () => {
-    assert.match(await checkout.succeed('npm', ['ls', 'koa'], project), /ippool@[^]* koa@3\./);
+    assert.match(await checkout.succeed('npm', ['ls', 'koa'], project), /ippool@[^]* koa@4\./);
   });
 
   it('ippool installed from a git URL has exactly the locked dependencies', () => {

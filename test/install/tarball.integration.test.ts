@@ -112,7 +112,7 @@ describe('the tarball of `npm pack`, installed globally', () => {
 
   it('`npm ls` shows koa after an installation from the npm tarball', async () => {
     const listed = await checkout.succeed('npm', ['ls', '--global', '--prefix', prefix, 'koa'], checkout.beside);
-    assert.match(listed, /ippool@[^]* koa@3\./);
+    assert.match(listed, /ippool@[^]* koa@4\./);
   });
 
   it('the npm tarball has exactly the locked dependencies, without tools and optional peers', () => {

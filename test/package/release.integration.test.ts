@@ -128,10 +128,10 @@ describe('the files of a release, built with Node.js 26 under umask 077', { skip
   });
 
   it('release packages contain the licenses', () => {
-    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 26\.[^]* koa 3\S+ \(MIT\)/);
+    assert.match(read('share/doc/ippool/copyright'), /the ippool authors[^]*Node\.js 26\.[^]* koa 4\S+ \(MIT\)/);
     const ofNode = gunzipSync(readFileSync(join(prefix, 'share/doc/ippool/LICENSE.node.gz')));
     assert.match(ofNode.toString(), /^Node\.js is licensed for use as follows/);
-    assert.match(read('lib/ippool/dist/LICENSES.txt'), /^koa 3.*\n\n.*MIT License/m);
+    assert.match(read('lib/ippool/dist/LICENSES.txt'), /^koa 4.*\n\n.*MIT License/m);
     assert.match(read('lib/ippool/dist/LICENSES.txt'), /^preact /m);
   });
 

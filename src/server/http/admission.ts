@@ -13,7 +13,7 @@ type AdmissionOptions = Pick<AppOptions, 'allowedHosts' | 'allowedOrigins' | 'he
 /** Refuses requests that Node accepts although they violate HTTP/1.1 (RFC 9112, sections 3.2 and 3.2.2). */
 export function refuseUnreadable(ctx: Context, next: Next): Promise<unknown> {
   requireHost(ctx.req);
-  if (pathOf(ctx) === null) {
+  if (pathOf(ctx) === '') {
     throw new PoolError('invalid_request', 'The request target is neither a path nor a URL', { field: 'target' });
   }
   return next();
@@ -25,11 +25,12 @@ function requireHost(request: IncomingMessage): void {
   }
 }
 
-function pathOf(ctx: Context): string | null {
+/** Returns the path, or an empty string if the request target has none. */
+function pathOf(ctx: Context): string {
   try {
     return ctx.path;
   } catch {
-    return null; // such as http://[/
+    return ''; // such as http://[/
   }
 }
 

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import type { RouterContext } from '@koa/router';
 import type { Context } from 'koa';
 import { type EndpointId, type InputOf, listEndpoints, type OperationId } from '../../api/endpoints.ts';
 import { IF_MATCH, type Operation, type Operations } from '../../api/operations/operation.ts';
@@ -100,7 +101,10 @@ export function createRouter<Table extends Operations>(
 type Query = Readonly<Record<string, unknown>>;
 
 /** Reads a body. A `vrf` in the body is moved to the returned query. */
-type ReadBody = (ctx: Context, query: Query) => Promise<{ query: Query; body: unknown; ignored?: readonly Ignored[] }>;
+type ReadBody = (
+  ctx: RouterContext,
+  query: Query,
+) => Promise<{ query: Query; body: unknown; ignored?: readonly Ignored[] }>;
 
 interface Parsers {
   readonly parsePath: ReturnType<typeof pathParser>;

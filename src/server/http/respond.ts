@@ -7,8 +7,8 @@ import { ignoredOf, withIgnored } from './ignored-warnings.ts';
 export const JSON_TYPE = 'application/json; charset=utf-8';
 
 /**
- * Responds with JSON. It passes Koa a string, because Koa tests whether an object is a `Response`, which makes Node load all of fetch. That
- * would take a sixth of the CPU time of a command with `--db`.
+ * Responds with JSON. It passes Koa a string, because Koa tests whether an instance of a class is a `Response`, which makes Node load all
+ * of fetch. That would take a sixth of the CPU time of a command with `--db`.
  */
 export function respondJson(ctx: Context, status: number, value: object): void {
   const { response, res } = ctx;
@@ -23,15 +23,19 @@ function withNames(ctx: Context, status: number, value: object): unknown {
   return withIgnored(addNames ? addNames(value) : value, ignoredOf(ctx));
 }
 
+/** Koa, `pipeline`, and ippool together add more `close` listeners to a streamed response than the 10 above which Node warns of a leak. */
+const MAX_STREAM_LISTENERS = 20;
+
 /**
- * Sends streamed bodies itself, bypassing Koa. Koa would test whether the stream is a `Response`, so the first stream would block all hooks
- * for 40 ms while Node loads fetch.
+ * Sends streamed bodies itself, so that a stream that fails always closes the connection. If the stream failed before its first chunk, Koa
+ * would respond with a plain-text error that lacks our headers.
  */
 export const sendStreams: Middleware = async (ctx, next) => {
   await next();
   const body: unknown = ctx.body;
   if (!(body instanceof Readable) || ctx.method === 'HEAD' || !ctx.writable) return;
   ctx.respond = false;
+  ctx.res.setMaxListeners(MAX_STREAM_LISTENERS);
   pipeline(body, ctx.res, (error) => {
     if (error) ctx.onerror(error);
   });

@@ -19,4 +19,23 @@ describe('a response that is a stream', () => {
     await server.stop();
     assert.match(server.stderr(), /fetch: false/);
   });
+
+  it('streaming events to a caller with a token prints no warning about listeners', async (t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.kill('SIGKILL'));
+    const created = await fetch(`${server.url}/api/v1/tokens`, {
+      method: 'POST',
+      headers: { 'Content-Type': 'application/json' },
+      body: JSON.stringify({ name: 'admin', role: 'admin' }),
+    });
+    const { secret } = (await created.json()) as { secret: string };
+
+    const headers = { Accept: 'text/event-stream', Authorization: `Bearer ${secret}` };
+    const events = await fetch(`${server.url}/api/v1/events`, { headers });
+    assert.equal(events.status, 200);
+    await events.body?.cancel();
+
+    await server.stop();
+    assert.doesNotMatch(server.stderr(), /MaxListenersExceededWarning/);
+  });
 });

@@ -42,6 +42,7 @@ export const PATHS: readonly Row[] = [
   ['a control character in the path', release('/vm-1\x01'), 400, 'invalid_request'],
   ['a NUL in the path', release('/vm-1\0'), 400, 'invalid_request'],
   ['a target that is no URL', call('DELETE', 'http://[/api/v1/ip/release/vm-1'), 400, 'invalid_request', 'target'],
+  ['a URL without a path', call('DELETE', 'other://localhost'), 400, 'invalid_request', 'target'],
   ['a target without a slash', call('DELETE', 'api/v1/ip/release/vm-1'), 400, 'invalid_request'],
   ['a target of one star', call('DELETE', '*'), 404, 'route_not_found'],
   ['an unknown method', call('RELEASE', '/api/v1/ip/release/vm-1'), 400, 'invalid_request'],
