@@ -35,8 +35,9 @@ describe('dist/', () => {
     const licenses = read('dist/LICENSES.txt');
     for (const { name, version } of components) assert.ok(licenses.includes(`${name} ${version} (`), name);
     assert.match(licenses, /^koa 4.*\n\n.*MIT License/m);
-    for (const copied of ['encodeurl', 'fresh', 'vary'])
+    for (const copied of ['encodeurl', 'fresh', 'vary']) {
       assert.ok(licenses.includes(`* ${copied}\n* Copyright`), copied);
+    }
   });
 
   // esbuild gives such a file only a default export, so any other name would work in the sources and be undefined here.
