@@ -127,7 +127,7 @@ function bodyOf(id: string, operation: Operation): ReadBody {
     const readStray = strayReader();
     const refuseStray = strayMemberRule(id, operation);
     return async (ctx, query) => {
-      if (hasBody(ctx)) refuseStray(await readStray(ctx), ctx.params as Readonly<Record<string, string>>);
+      if (hasBody(ctx)) refuseStray(await readStray(ctx), ctx.params);
       return { query, body: undefined };
     };
   }

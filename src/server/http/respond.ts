@@ -32,7 +32,7 @@ const MAX_STREAM_LISTENERS = 20;
  */
 export const sendStreams: Middleware = async (ctx, next) => {
   await next();
-  const body: unknown = ctx.body;
+  const { body } = ctx;
   if (!(body instanceof Readable) || ctx.method === 'HEAD' || !ctx.writable) return;
   ctx.respond = false;
   ctx.res.setMaxListeners(MAX_STREAM_LISTENERS);
