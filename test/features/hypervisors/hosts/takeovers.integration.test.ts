@@ -140,7 +140,9 @@ describe('a living host in a fenced group', () => {
   /** vm1 has started on hv1 and then on hv2, and has been deleted. Both hosts still have a hold. */
   async function deleteAfterMove(t: TestContext, hosts: string[]) {
     const { app, admin, register } = await startSite(t);
-    const [hv1, hv2, hv3] = [await register(1), await register(2), await register(3)];
+    const hv1 = await register(1);
+    const hv2 = await register(2);
+    const hv3 = await register(3);
     await hv1.declare(1);
     app.pass(10_000);
     await hv2.declare(1, { force: true });
