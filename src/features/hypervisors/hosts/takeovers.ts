@@ -37,7 +37,7 @@ export class HostTakeovers {
   }
 
   /**
-   * Returns the request with `vacated` set to the hosts from which it may take the VM.
+   * Asks the hosts that block a request. If there are any, it sets `vacated` to those from which the request may take the VM.
    *
    * @throws PoolError `host_mismatch` if the VM is running on a host that was asked; the errors of {@link refuseClaim} and
    * {@link declarationFor}; `store_unavailable`
@@ -58,6 +58,7 @@ export class HostTakeovers {
     const members = isClaim ? [...hosts.all.keys()] : hosts.groups.hostsFor(domain.local.name, ids);
     if (members.length === 0) return request;
     const obstacles = this.#obstacles(scope, domain, situation, members);
+    if (obstacles.length === 0) return request;
     const current = () => situationOf(options, scope, domain, request);
     const answers = await Promise.all(obstacles.map((host) => this.#isVacated(scope, host, current)));
     return { ...request, vacated: obstacles.filter((_, index) => answers[index]) };
