@@ -107,11 +107,14 @@ export class HostTakeovers {
       return !held || keptBy(hosts, host, held) !== undefined;
     };
     if (!(await soon(hasAnswered))) return true;
+    if (situation.request.lastStart?.hosts.includes(host) === false) {
+      // The VM has started elsewhere since, so the declaration ignores a hold that is unchecked or unanswered; see `formerHostsOf`. Refuse
+      // a running guest here, because the answer is lost as soon as another host confirms the same hold.
+      const answers = holdsOf(situation).map((held) => keptBy(hosts, host, held));
+      if (answers.includes('running')) throw stillRunningError(situation, host);
+      if (answers.includes('unchecked')) return false;
+    }
     if (!hosts.all.get(host)?.report.reports_guests) return false;
-    // If the VM has started elsewhere since, an unchecked hold is no obstacle. The declaration itself decides that; see `formerHostsOf`.
-    const held = holdFor(host, address);
-    const hasLeft = situation.request.lastStart?.hosts.includes(host) === false;
-    if (hasLeft && held && keptBy(hosts, host, held) === 'unchecked') return false;
 
     const guest = () => this.#guestOn(host, current());
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
@@ -119,9 +122,7 @@ export class HostTakeovers {
     if (isRecent || situation.request.runningFor !== undefined) await soon(() => guest() === 'running');
     if (await soon(() => guest() === 'stopped')) return true;
     if (guest() === 'unreported') return false;
-    const vm_id = situation.request.vmId;
-    const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
-    throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
+    throw stillRunningError(situation, host);
   }
 
   /**
@@ -224,6 +225,11 @@ function refuseClaim({ request: { vmId: vm_id }, holders: [host], stored }: VmSi
   if (stored <= startedAt) return;
   const text = `${vm_id} may have started on host ${host} after this guest did: stop one of the two guests`;
   throw new PoolError('host_mismatch', text, { field: 'host', vm_id, host });
+}
+
+function stillRunningError({ request: { vmId: vm_id } }: VmSituation, host: string): PoolError {
+  const text = `${vm_id} is still running on host ${host}, according to its agent: stop it there first`;
+  return new PoolError('host_mismatch', text, { field: 'host', vm_id, host, is_running: true });
 }
 
 function holdsOf({ nics, request }: VmSituation): HeldAddress[] {

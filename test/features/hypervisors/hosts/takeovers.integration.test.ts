@@ -138,14 +138,14 @@ describe('a living host in a fenced group', () => {
   }
 
   /** vm1 has started on hv1 and then on hv2, and has been deleted. Both hosts still have a hold. */
-  async function deleteAfterMove(t: TestContext, hosts: string[]) {
+  async function deleteAfterMove(t: TestContext, hosts: string[], nics = [nicOf(1)]) {
     const { app, admin, register } = await startSite(t);
     const hv1 = await register(1);
     const hv2 = await register(2);
     const hv3 = await register(3);
-    await hv1.declare(1);
+    await hv1.declare(1, { nics });
     app.pass(10_000);
-    await hv2.declare(1, { force: true });
+    await hv2.declare(1, { nics, force: true });
     await admin.fencedGroups.set('ha', { ...GROUP, hosts });
     await admin.vms.delete('vm1');
     return { app, admin, hv1, hv2, hv3 };
@@ -167,6 +167,31 @@ describe('a living host in a fenced group', () => {
   it('a host that still runs a deleted VM is asked and blocks it, even if the VM has started elsewhere since', async (t) => {
     const { hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
     await assert.rejects(startWhileKept(hv2, hv1, 'running'), { code: 'host_mismatch' });
+  });
+
+  it('a host that reports no guests blocks a deleted VM if it keeps its hold for a running guest', async (t) => {
+    const { hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
+    await hv2.confirm(1);
+    const [before] = await hv1.held(1);
+    const answer = async () => {
+      const id = await until('hv1 is asked', async () => (await hv1.held(1)).find((each) => each !== before));
+      await hv1.report({ kept: [{ id, by: 'running' }] });
+    };
+    await Promise.all([assert.rejects(hv2.declare(1), /still running on host hv1/), answer()]);
+  });
+
+  it('a host that keeps one hold for a snapshot, and cannot check another, does not block a VM that has left it', async (t) => {
+    const nics = [nicOf(1), nicOf(2)];
+    const { admin, hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts, nics);
+    await hv2.confirm(1);
+    const before = await hv1.held(1);
+    const answer = async () => {
+      const asked = await until('hv1 is asked', async () => (await hv1.held(1)).find((id) => !before.includes(id)));
+      const kept = (await hv1.held(1)).map((id) => ({ id, by: id === asked ? 'snapshot' : 'unchecked' }));
+      await hv1.report({ kept, reports_guests: true });
+    };
+    await Promise.all([hv2.declare(1, { nics }), answer()]);
+    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
   });
 
   it('a host blocks a deleted VM that it has started again while it was being asked', async (t) => {
