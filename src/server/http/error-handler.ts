@@ -30,7 +30,6 @@ export function errorHandler(log: HttpLog, logRequests: boolean): Middleware {
     const id = ids.of(ctx.req);
     const facts = traced(log, ctx.req, id);
     ctx.state.requestId = id;
-    // `ctx.set` would copy and normalize these headers for every request.
     const { res } = ctx;
     res.setHeader(REQUEST_ID_HEADER, id);
     for (const [name, value] of always) res.setHeader(name, value);

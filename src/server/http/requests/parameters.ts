@@ -28,7 +28,6 @@ export function queryParser(
     if (querystring === '') return NONE;
     const values: Record<string, unknown> = {};
     const unknown: string[] = [];
-    // Not ctx.query, which drops everything after the thousandth parameter.
     for (const [name, text] of new URLSearchParams(querystring)) {
       const parameter = declared.get(name);
       if (!parameter) {
