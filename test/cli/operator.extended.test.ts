@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { NetworkAllocation, Reservation } from '../../src/client/client.ts';
+import { startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 import { served } from './served.ts';
 
@@ -103,6 +104,16 @@ describe('ippool reservation', () => {
       await output('reservation', 'add', range);
       assert.equal(await output('reservation', 'rm', range), `Reservation ${range} deleted successfully.\n`);
     }
+  });
+
+  it('reservation delete lists the IDs if one network has several reservations of an address', async (t) => {
+    const { admin, register, url } = await startSite(t);
+    for (const number of [1, 2]) await (await register(number)).report({ addresses: ['10.9.0.5'] });
+    const { secret } = await admin.tokens.create({ name: 'user', role: 'admin' });
+    const env = { IPPOOL_SERVER: url, IPPOOL_TOKEN: secret };
+    const { code, stderr } = await ippool(['reservation', 'delete', '10.9.0.5'], { env });
+    const ids = (await admin.networks.reservations('lan')).map(({ id }) => id);
+    assert.deepEqual([code, ids.map((id) => stderr.includes(id))], [2, [true, true]], stderr);
   });
 
   it('reservation add explains that a range is malformed, or that no network contains the address', async () => {

@@ -121,16 +121,21 @@ export const reservationDelete: Command = {
   },
 };
 
-/** @throws PoolError `reservation_not_found`, or `usage` if several networks have the same range */
+/** @throws PoolError `reservation_not_found`, or `usage` if several reservations have the same range */
 function withName(name: string, known: readonly Row[]): Row {
   const written = parseRange(name);
   const same = written && formatRange(written);
-  const [found, second] = known.filter(({ id, range }) => id === name || range === same);
+  const matches = known.filter(({ id, range }) => id === name || range === same);
+  const [found, second] = matches;
   if (!found) {
     throw new PoolError('reservation_not_found', `Reservation ${name} not found: see ippool reservation list`);
   }
-  if (second) {
+  if (matches.some(({ network_id }) => network_id !== found.network_id)) {
     throw flagError('network', `is required, because several networks have the reservation ${name}; or use its ID`);
+  }
+  if (second) {
+    const choices = matches.map(({ id, reason }) => `${id} (${reason})`).join(', ');
+    throw new PoolError('usage', `${name} has several reservations. Name one by its ID: ${choices}`);
   }
   return found;
 }

@@ -537,6 +537,16 @@ const DELETIONS: readonly Situation[] = [
     changes: [FREE],
   },
   {
+    title: 'a VM needs an address that a host no longer has',
+    advice: ['core/pool/decide/choice/demand.ts: reservation delete'],
+    make: async ({ admin, office, hv1 }) => {
+      await hv1.report({ addresses: [FREE] });
+      await hv1.report({ addresses: [] });
+      return refusalOf(() => admin.allocations.create({ network: office, vm_id: 'vm1', ip: FREE }));
+    },
+    changes: [FREE],
+  },
+  {
     title: 'two VMs have claimed the same address',
     advice: ['core/pool/reservation/disputes.ts: reservation delete'],
     make: async (site) => {

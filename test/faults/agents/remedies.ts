@@ -67,7 +67,7 @@ const REMEDIES: readonly Remedy[] = [
   },
   {
     name: 'free the address of a host',
-    words: /\bip (\S+) is reserved: .* delete its reservation/,
+    words: /\bip (\S+) is reserved: .* ippool (reservation delete \S+ --network [\w-]+)/,
     act: freeHostAddress,
   },
   {
@@ -141,8 +141,8 @@ function command(site: Site, line: string): Action {
 }
 
 /** The operator tries the deletion again if the host renews the reservation before it has noticed the change. */
-function freeHostAddress(site: Site, _: Machine, [ip]: string[]): Action {
-  const { text, run } = command(site, `reservation delete ${ip}`);
+function freeHostAddress(site: Site, _: Machine, [ip, line]: string[]): Action {
+  const { text, run } = command(site, line);
   return {
     text,
     run: () => {

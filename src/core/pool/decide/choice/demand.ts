@@ -121,9 +121,10 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
 }
 
 /** Says how to free a hypervisor's own address. While the host has the address, its next report would renew the reservation. */
-function hostAdvice({ reservationIndex }: Network, offset: bigint): string {
-  const isOfHost = reservationIndex.at(offset).some(({ kind }) => kind === 'host');
-  return isOfHost ? '. If the host does not need it, remove it there, and then delete its reservation' : '';
+function hostAdvice({ id, reservationIndex }: Network, offset: bigint): string {
+  const ofHost = reservationIndex.at(offset).find(({ kind }) => kind === 'host');
+  if (!ofHost) return '';
+  return `. If the host does not need it, remove it there, and then run ippool reservation delete ${ofHost.id} --network ${id}`;
 }
 
 /** Says how to turn the exclusion at an offset into a reservation. The reservation comes first, so that the range is never open to VMs. */
