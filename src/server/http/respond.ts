@@ -6,7 +6,10 @@ import { ignoredOf, withIgnored } from './ignored-warnings.ts';
 
 export const JSON_TYPE = 'application/json; charset=utf-8';
 
-/** Responds with JSON. The body is a string, which sidecar/hook/lines.ts relies on. */
+/**
+ * Responds with JSON. It passes Koa a string, because Koa tests whether an instance of a class is a `Response`, which makes Node load all
+ * of fetch. That would take a sixth of the CPU time of a command with `--db`.
+ */
 export function respondJson(ctx: Context, status: number, value: object): void {
   const { response, res } = ctx;
   response.status = status;
