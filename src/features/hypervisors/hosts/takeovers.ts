@@ -107,16 +107,18 @@ export class HostTakeovers {
       return !held || keptBy(hosts, host, held) !== undefined;
     };
     if (!(await soon(hasAnswered))) return true;
+
+    const guest = () => this.#guestOn(host, current());
     if (situation.request.lastStart?.hosts.includes(host) === false) {
       // The VM has started elsewhere since, so the declaration ignores a hold that is unchecked or unanswered; see `formerHostsOf`. Refuse
       // a running guest here, because the answer is lost as soon as another host confirms the same hold.
       const answers = holdsOf(situation).map((held) => keptBy(hosts, host, held));
-      if (answers.includes('running')) throw stillRunningError(situation, host);
+      const isLive = answers.some((by) => by === 'running' || by === 'migration');
+      if (isLive && !(await soon(() => guest() === 'stopped'))) throw stillRunningError(situation, host);
       if (answers.includes('unchecked')) return false;
     }
     if (!hosts.all.get(host)?.report.reports_guests) return false;
 
-    const guest = () => this.#guestOn(host, current());
     // Wait for a report if the guest may be running but not reported yet: if it has just started (its epoch is the time of its last start),
     // or if this is a claim, because a guest may have started from the agent's cache during the same outage.
     if (isRecent || situation.request.runningFor !== undefined) await soon(() => guest() === 'running');

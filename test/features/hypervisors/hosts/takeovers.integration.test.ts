@@ -169,15 +169,32 @@ describe('a living host in a fenced group', () => {
     await assert.rejects(startWhileKept(hv2, hv1, 'running'), { code: 'host_mismatch' });
   });
 
-  it('a host that reports no guests blocks a deleted VM if it keeps its hold for a running guest', async (t) => {
-    const { hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
+  for (const by of ['running', 'migration']) {
+    it(`a host that reports no guests blocks a deleted VM while it keeps its hold as "${by}"`, async (t) => {
+      const { hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
+      await hv2.confirm(1);
+      const [before] = await hv1.held(1);
+      const answer = async () => {
+        const id = await until('hv1 is asked', async () => (await hv1.held(1)).find((each) => each !== before));
+        await hv1.report({ kept: [{ id, by }] });
+      };
+      await Promise.all([assert.rejects(hv2.declare(1), /still running on host hv1/), answer()]);
+    });
+  }
+
+  it('a deleted VM starts if its guest stops just after its former host has been asked', async (t) => {
+    const { admin, hv1, hv2 } = await deleteAfterMove(t, GROUP.hosts);
     await hv2.confirm(1);
     const [before] = await hv1.held(1);
-    const answer = async () => {
+    const stop = async () => {
       const id = await until('hv1 is asked', async () => (await hv1.held(1)).find((each) => each !== before));
-      await hv1.report({ kept: [{ id, by: 'running' }] });
+      await hv1.report({ kept: [{ id, by: 'running' }], reports_guests: true });
+      // Long enough for the service to see the first answer.
+      await sleep(300);
+      await hv1.report({ confirmed: [id], reports_guests: true });
     };
-    await Promise.all([assert.rejects(hv2.declare(1), /still running on host hv1/), answer()]);
+    await Promise.all([hv2.declare(1), stop()]);
+    assert.equal((await admin.vms.get('vm1')).host, 'hv2');
   });
 
   it('a host that keeps one hold for a snapshot, and cannot check another, does not block a VM that has left it', async (t) => {
