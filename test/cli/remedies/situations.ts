@@ -540,9 +540,10 @@ const DELETIONS: readonly Situation[] = [
     title: 'a VM needs an address that a host no longer has',
     advice: ['core/pool/decide/choice/demand.ts: reservation delete'],
     make: async ({ admin, office, hv1 }) => {
-      await hv1.report({ addresses: [FREE] });
-      await hv1.report({ addresses: [] });
-      return refusalOf(() => admin.allocations.create({ network: office, vm_id: 'vm1', ip: FREE }));
+      await hv1.report({ addresses: ['10.1.0.11', FREE] });
+      const refusal = await refusalOf(() => admin.allocations.create({ network: office, vm_id: 'vm1', ip: FREE }))();
+      await hv1.report({ addresses: ['10.1.0.11'] });
+      return once(refusal);
     },
     changes: [FREE],
   },

@@ -121,10 +121,11 @@ function refuseUnassignable(network: Network, span: Span, need: Need): void {
 }
 
 /** Says how to free a hypervisor's own address. While the host has the address, its next report would renew the reservation. */
-function hostAdvice({ id, reservationIndex }: Network, offset: bigint): string {
-  const ofHost = reservationIndex.at(offset).find(({ kind }) => kind === 'host');
-  if (!ofHost) return '';
-  return `. If the host does not need it, remove it there, and then run ippool reservation delete ${ofHost.id} --network ${id}`;
+function hostAdvice(network: Network, offset: bigint): string {
+  if (!network.reservationIndex.at(offset).some(({ kind }) => kind === 'host')) return '';
+  // The reservation's ID would not do, because it changes when the host reports that it has lost the address.
+  const command = `ippool reservation delete ${network.ipAt(offset)} --network ${network.id}`;
+  return `. If the host does not need it, remove it there, and then run ${command}`;
 }
 
 /** Says how to turn the exclusion at an offset into a reservation. The reservation comes first, so that the range is never open to VMs. */
