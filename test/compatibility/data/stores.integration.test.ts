@@ -9,8 +9,12 @@ import { freePorts } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
 import { ramdir } from '../../support/ramdir.ts';
+import { IS_FULL_SIZE } from '../../support/size.ts';
 import { assertSameAnswers, assertSameAnswersAfterRestore, assertSameAnswersInProcess } from './answers.ts';
 import { etcdKeysOf, FOLDER, LEGACY, placeNode, putKeys, recordedOf, releases, unpack, unzipped } from './fixtures.ts';
+
+/** These releases wrote the same formats, fields, and tables as 1.2.0. The quick size opens only their data folders. */
+const LIKE_1_2_0 = /^fixture-v(?:0\.[5-8]|1\.[01])\.0-/;
 
 function folder(t: TestContext): string {
   const dir = mkdtempSync(join(ramdir(), 'ippool-release-'));
@@ -56,6 +60,8 @@ describe('the data of an earlier release opens with the same answers', { skip: m
       unpack(release, 'folder.tar.gz', dir);
       await assertSameAnswersInProcess(recordedOf(release, 'folder'), { data: dir });
     });
+
+    if (!IS_FULL_SIZE && LIKE_1_2_0.test(release)) continue;
 
     if (has('etcd.json.gz')) {
       it(`with etcd data written by release ${release}, the current server gives the same API responses as that release did`, async () => {
