@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { layBases, layNodeBase } from '../../container/base.ts';
+import { type Base, layBases, layNodeBase } from '../../container/base.ts';
 import { SOURCE } from '../../container/build.ts';
 import type { Finished } from '../../support/cli.ts';
 import { LIMIT_MS } from '../../support/limit.ts';
@@ -32,12 +32,9 @@ export class Site {
   static async make(): Promise<Site> {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-bases-'));
     const previous = previousRelease();
-    const previousBase = await layNodeBase(
-      join(folder, 'previous-node'),
-      readFileSync(join(previous, 'Dockerfile'), 'utf8'),
-    );
-    // If both releases name the same image, the later import replaces the earlier one.
-    const bases = [previousBase, ...(await layBases(folder))];
+    // Only the full size builds the previous release. If both releases name the same image, the later import replaces the earlier one.
+    const previousBases = IS_FULL_SIZE ? [await layPreviousBase(folder)] : [];
+    const bases = [...previousBases, ...(await layBases(folder))];
     const host = await makeDockerHost({
       current: SOURCE,
       previous,
@@ -109,6 +106,10 @@ export class Site {
   names(): Promise<string> {
     return this.host.run(`(docker ps --all --format '{{.Names}}'; docker volume ls --quiet) | sort`);
   }
+}
+
+function layPreviousBase(folder: string): Promise<Base> {
+  return layNodeBase(join(folder, 'previous-node'), readFileSync(previousRelease('Dockerfile'), 'utf8'));
 }
 
 /** Creates a folder with a guest's `vmlinuz` and `initrd.cpio`, and returns its path. */
