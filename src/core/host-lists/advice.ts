@@ -1,4 +1,5 @@
 // The texts that explain why a listed address is not recorded, and what to do about it.
+import type { PoolError } from '../../base/errors.ts';
 import { parseCidr } from '../../base/net/cidr.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Core } from '../engine/core.ts';
@@ -35,6 +36,13 @@ export function noNetworkProblem({ core, scope }: ReceivedList, { entry, fact }:
     code: 'network_not_found',
     reason: `No network contains ${ip}: run ${remedy}, and ${retry}${name}`,
   };
+}
+
+/** Explains a refused repair. The reason stays until the host reports again, so the agents that it names may have been heard since. */
+export function refusalProblem({ code, message }: PoolError, { source }: ListFact): Problem {
+  if (code !== 'agents_pending') return { code, reason: message };
+  const retry = source.kind === 'offer' ? 'repeat the offer' : 'send the list again';
+  return { code, reason: `${message}. Once the agents have registered their VMs, ${retry}` };
 }
 
 /** Explains that a listed NIC has another address. It advises a release only if no guest seems to have that address. */

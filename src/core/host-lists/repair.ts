@@ -13,7 +13,7 @@ import type { Network } from '../pool/network/network.ts';
 import { ownerForHook } from '../pool/owner/declared-owner.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import type { Reservation } from '../pool/reservation/reservation.ts';
-import { mismatchProblem, noNetworkProblem } from './advice.ts';
+import { mismatchProblem, noNetworkProblem, refusalProblem } from './advice.ts';
 import { findEndings } from './endings.ts';
 import {
   factKeyOf,
@@ -92,7 +92,7 @@ export class ListRepair {
       return { ...requestFor(network, entry, this.#host, fact.source.at), isInUse };
     } catch (error) {
       if (!(error instanceof PoolError)) throw error;
-      this.#refuse(fact, { code: error.code, reason: error.message });
+      this.#refuse(fact, refusalProblem(error, fact));
       return undefined;
     }
   }
@@ -152,7 +152,7 @@ export class ListRepair {
     // Another request, or an earlier entry, may have got there first.
     const network = this.#networkOf(located.fact);
     if (network && this.#isBlocked(network, located)) return;
-    this.#refuse(located.fact, { code: error.code, reason: error.message });
+    this.#refuse(located.fact, refusalProblem(error, located.fact));
 
     // The address is cooling down, and its last owner would get it back with the next start.
     if (error.code === 'address_taken' && located.fact.source.kind === 'offer') {

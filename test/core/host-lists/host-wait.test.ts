@@ -207,6 +207,20 @@ describe('hearing a host', () => {
     assert.deepEqual((await wait()).hosts, ['hv1', 'hv2', 'kvm1']);
   });
 
+  it('an offer that came before an agent was heard is to be repeated, which ends the wait for its host', async (t) => {
+    const { app, admin, offer, wait } = await startWaiting(t);
+    awaitHosts(app, 'kvm1');
+    await offer('hv1', [LOST]);
+    await admin.hosts.resume('kvm1');
+    assert.match(
+      (await wait()).problem,
+      /hv1 has reported, but .*Once the agents have registered their VMs, repeat the offer/,
+    );
+
+    await offer('hv1', [LOST]);
+    assert.deepEqual((await wait()).hosts, ['hv2']);
+  });
+
   it('a host is not heard while a quota keeps its address from coming back', async (t) => {
     const { admin, allocate, offer, limitedTo } = await startWaiting(t);
     const client = await limitedTo('lan', { name: 'hv1', own: true, addresses: 1 });
