@@ -172,7 +172,7 @@ function testPackage(): void {
       ippool restore ippool.backup.gz --data /var/lib/ippool --replace
       chown -R --reference=/var/lib/ippool/ /var/lib/ippool/; systemctl start ippool`);
     // An offer brings back lost addresses only after the agent has been heard. On a site, the timer repeats it every minute.
-    await hv1.until(`ippool status --check 2>&1 | grep -F 'heard from hv2.'`);
+    await hv1.until('ippool status --check | grep offers_awaited');
     await hv2.run(RUN_TIMERS);
     await hv1.until('ippool status --check');
     assert.deepEqual(await allocations(), addresses);
