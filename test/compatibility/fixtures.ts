@@ -7,7 +7,7 @@ import { Document, isScalar, parse, visit, type YAMLMap, type YAMLSeq } from 'ya
 const FOLDER = fileURLToPath(new URL('.', import.meta.url));
 
 /** The recording of the previous release, with which the current code is compared. */
-export const RECORDING = 'fixture-v1.2.0-7eebf64a';
+export const RECORDING = 'fixture-v2.0.0-e93866d4';
 
 /** The name of the folder for a checkout. @param commit for a checkout without Git, such as an unpacked archive */
 export function releaseOf(root: string, commit?: string): string {

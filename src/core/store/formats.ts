@@ -36,9 +36,9 @@ export const FORMATS = {
   kinds: { journal: 9, log: 10 },
   /** A subnet for each VM, the lifetime of an allocation, the settings of hosts, and the leases of other DHCP servers. */
   subnets: { journal: 10, log: 11 },
-  // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
   /** The hosts without an agent, the runs, and the wait after a loss. */
   roster: { journal: 11, log: 12 },
+  // All rows above are released. A new stored field needs a row with a higher `journal` and a higher `log`.
 } as const;
 
 export type StoredFormat = keyof typeof FORMATS;

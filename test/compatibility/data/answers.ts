@@ -3,7 +3,7 @@ import type { Raw } from '../../../src/config/load.ts';
 import { startService } from '../../cli/in-process.ts';
 import { MAIN, startServer } from '../../support/server.ts';
 import { clockAt, KEEP_HISTORY, type Recorded, RETENTION_DAYS, withClockAt } from './fixtures.ts';
-import { type Answers, answersOf, call, PIN } from './scenario.ts';
+import { type Answers, answersOf, call, PIN, startWithHook } from './scenario.ts';
 
 /** Starts the current server on the data of a release. It must answer as that release did, and continue where it stopped. */
 export async function assertSameAnswers({ at, answers }: Recorded, args: readonly string[]): Promise<void> {
@@ -42,6 +42,18 @@ async function assertContinues(url: string, answers: Answers): Promise<void> {
   await assertAnswers(url, answers);
   await assertAllocates(url, answers);
   await assertStoresLifetime(url);
+  if (networkNamesIn(answers).includes('hooked')) await assertRoster(url);
+}
+
+function networkNamesIn(answers: Answers): unknown[] {
+  return (answers['/networks'] as { name: unknown }[]).map(({ name }) => name);
+}
+
+/** A VM that runs stays on its host, unless that host is retired. */
+async function assertRoster(url: string): Promise<void> {
+  assert.match(await startWithHook(url, 'hv8', 'running'), /"code":"host_mismatch"/);
+  assert.match(await startWithHook(url, 'hv8', 'orphan'), /^ippool ok/);
+  assert.deepEqual((await call(url, 'GET', '/hosts/hv4')).body.problem_details, [{ kind: 'vm', vm_id: 'served' }]);
 }
 
 /** The allocation of vm-run.sh needs the format of 0.4.0, to which a cluster must have raised an older log before it became ready. */
@@ -64,7 +76,7 @@ async function assertAllocates(url: string, answers: Answers): Promise<void> {
   assert.equal((await allocate({ vm_id: 'other', ip: '10.1.0.100' })).code, 'address_taken');
   assert.equal((await allocate({ vm_id: 'returning' })).ip, '10.1.0.100');
   assert.equal((await allocate({ vm_id: 'mail' })).ip, '10.1.0.30');
-  const networks = (answers['/networks'] as { name: unknown }[]).map(({ name }) => name);
+  const networks = networkNamesIn(answers);
   if (networks.includes('lan')) await assertHeld(url);
   if (networks.includes('pinned')) await assertPinned(url);
 }

@@ -1,5 +1,6 @@
 // What a release is asked to store, and the questions whose answers must never change.
 import assert from 'node:assert/strict';
+import { hookBody } from '../../support/hook-body.ts';
 
 type Json = Record<string, unknown>;
 
@@ -145,6 +146,20 @@ export async function fill(url: string): Promise<void> {
   await must('POST', '/networks', { name: 'pinned', cidr: '10.14.0.0/24', unique_mac: true });
   const pins = [{ binding: 0, addresses: [PIN] }];
   await must('PUT', '/hosts/hv5', { bindings: [{ networks: ['pinned'] }], pins });
+
+  if ((await call(url, 'GET', '/hypervisors')).status === 404) return;
+  await must('POST', '/networks', { name: 'hooked', cidr: '10.15.0.0/24' });
+  assert.match(await startWithHook(url, 'hv6', 'running'), /^ippool ok/);
+  assert.match(await startWithHook(url, 'hv7', 'orphan'), /^ippool ok/);
+  await must('POST', '/hosts/hv7/declare-dead?force=true');
+  const problem = { problems: ['It fails'], problem_details: [{ kind: 'vm', vm_id: 'served' }] };
+  await must('PUT', '/hosts/hv4', { bindings: [{ networks: ['shared'] }], settings, ...problem, defined: ['served'] });
+}
+
+/** Returns the answer to a start by vm-hook.sh in the network `hooked`. */
+export async function startWithHook(url: string, host: string, vm_id: string): Promise<string> {
+  const body = hookBody({ host, vm_id, mac: '', networks: 'hooked' });
+  return (await fetch(`${url}/api/v1/hook/start`, { method: 'POST', body })).text();
 }
 
 /** The answers of a server, by path. */

@@ -25,11 +25,11 @@ const FILES: Record<string, { versions: string; content: Record<string, string[]
     versions: 'features/hypervisors/agent/state-files.ts',
     content: {
       'features/hypervisors/agent/record.ts': ['VmRecord'],
-      'features/hypervisors/agent/state-folder.ts': ['SavedNetworks', 'Owner'],
+      'features/hypervisors/agent/state-folder.ts': ['SavedNetworks', 'CacheOwner'],
     },
   },
   'setup.json': { versions: 'cli/setup/record.ts', content: { 'cli/setup/record.ts': ['SetupRecord'] } },
-  'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['Login'] } },
+  'login.json': { versions: 'cli/connect/login.ts', content: { 'cli/connect/login.ts': ['LoginDetails'] } },
   'nodes.json': {
     versions: 'client/nodes-file.ts',
     content: { 'client/nodes-file.ts': [LITERAL], 'client/known-nodes.ts': ['KnownNode'] },
@@ -60,9 +60,6 @@ const FILES: Record<string, { versions: string; content: Record<string, string[]
     content: { 'features/hypervisors/agent/state-folder.ts': ['SavedNotes'] },
   },
 };
-
-/** The current names of interfaces whose fields are recorded under an earlier name. */
-const RENAMED: Readonly<Record<string, string>> = { Owner: 'CacheOwner', Login: 'LoginDetails' };
 
 export async function formatsOf(root: string): Promise<Formats> {
   const tables = await evaluateIn<Pick<Formats, 'rows' | 'events'>>(
@@ -104,7 +101,7 @@ function fieldsOf(file: string, name: string): string[] {
       });
     }
   };
-  const declaration = named(RENAMED[name] ?? name);
+  const declaration = named(name);
   if (!declaration) throw new Error(`${file} has no interface ${name}. Update FILES in ${import.meta.url}`);
   visit(declaration, name);
   return [...fields];

@@ -13,20 +13,20 @@ const DOMAIN = `<domain><uuid>0b2f4a0e-1c5d-4e7a-9f3b-6d8c2e1a7b90</uuid>
 const CALLS = [
   'start vm-1 web',
   'stop vm-1',
-  'IPPOOL_HOST=target migrate-begin vm-1',
+  'IPPOOL_HYPERVISOR=target migrate-begin vm-1',
   'destroy vm-1',
-  'IPPOOL_HOST=target migrate-end vm-1',
-  'IPPOOL_HOST=target IPPOOL_RELEASE=never destroy vm-1',
-  'IPPOOL_HOST=target destroy vm-1 172.16.0.99',
-  'IPPOOL_HOST=target IPPOOL_RELEASE=stop stop vm-1',
-  'IPPOOL_NETWORK=default,second IPPOOL_NIC=eth1 IPPOOL_MAC=52:54:00:00:00:09 start vm-2',
+  'IPPOOL_HYPERVISOR=target migrate-end vm-1',
+  'IPPOOL_HYPERVISOR=target IPPOOL_RELEASE=never destroy vm-1',
+  'IPPOOL_HYPERVISOR=target destroy vm-1 172.16.0.99',
+  'IPPOOL_HYPERVISOR=target IPPOOL_RELEASE=stop stop vm-1',
+  'IPPOOL_VM_NETWORK=default,second IPPOOL_NIC=eth1 IPPOOL_MAC=52:54:00:00:00:09 start vm-2',
   'destroy vm-2',
   'destroy vm-unknown',
   'IPPOOL_NETWORK_2=second guest prepare begin -',
-  'IPPOOL_NETWORK_2=second IPPOOL_HOST=target guest migrate begin -',
+  'IPPOOL_NETWORK_2=second IPPOOL_HYPERVISOR=target guest migrate begin -',
   'guest release end -',
-  'IPPOOL_HOST=target guest release end -',
-  'IPPOOL_NETWORK=unknown start vm-3',
+  'IPPOOL_HYPERVISOR=target guest release end -',
+  'IPPOOL_VM_NETWORK=unknown start vm-3',
   'IPPOOL_SECONDS=soon start vm-3',
   'reboot vm-3',
   'start',
@@ -52,11 +52,7 @@ export function hookCallsOf(root: string, serverRoot = root) {
 }
 
 function runHook(root: string, settings: Record<string, string>, call: string): Promise<object> {
-  // The calls are the keys of the recording, so they keep the names that 1.2.0 has read besides these.
-  const words = call
-    .replace('IPPOOL_HOST=', 'IPPOOL_HYPERVISOR=')
-    .replace('IPPOOL_NETWORK=', 'IPPOOL_VM_NETWORK=')
-    .split(' ');
+  const words = call.split(' ');
   const variables = words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string]);
   const env = { PATH: process.env.PATH, ...settings, IPPOOL_HYPERVISOR: 'source', ...Object.fromEntries(variables) };
   return new Promise((resolve) => {

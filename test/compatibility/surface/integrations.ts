@@ -1,4 +1,5 @@
 // The APIs that imitate other products, which the OpenAPI document does not describe.
+import { cniBody } from '../../support/cni-body.ts';
 import { withServer } from './checkout.ts';
 import { type Probe, probe } from './routes.ts';
 import { schemaIn } from './schemas.ts';
@@ -131,7 +132,7 @@ const GUEST_SETTINGS = {
 function cni(title: string, { container = 'c1', args = '', network = 'lan', config = {} } = {}): Probe {
   const headers = { 'CNI-Host': 'hv1', 'CNI-ContainerID': container, 'CNI-Ifname': 'eth0', 'CNI-Args': args };
   const json = { cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network }, ...config };
-  return [`POST /cni/v1/${title}`, { headers, json }];
+  return [`POST /cni/v2/${title}`, { headers, text: cniBody(json) }];
 }
 
 const CNI_PROBES: readonly Probe[] = [

@@ -1,5 +1,6 @@
 // What real requests reveal: the routes outside the OpenAPI document, and whether those inside it are served.
 import { writeFileSync } from 'node:fs';
+import { cniResultOf } from '../../support/cni-body.ts';
 import type { OpenApi } from './api.ts';
 import { withServer } from './checkout.ts';
 
@@ -8,6 +9,7 @@ export type Probe = readonly [title: string, request?: ProbeRequest];
 
 interface ProbeRequest {
   readonly json?: object;
+  readonly text?: string;
   readonly headers?: Record<string, string>;
   /** Lets later paths use the `id` in the response, or that of its first result, as `$NAME`. */
   readonly defines?: string;
@@ -110,7 +112,7 @@ export async function probe(url: string, probes: readonly Probe[]) {
     const response = await send(url, [withIds, request]);
     const text = await response.text();
     const type = response.headers.get('Content-Type')?.replace(/;.*/, '');
-    const body = type?.endsWith('json') && text !== '' ? JSON.parse(text) : undefined;
+    const body = jsonIn(text, type);
     if (request.defines) ids.set(request.defines, body?.id ?? body?.results?.[0]?.id);
 
     const fields = body === undefined ? undefined : [...new Set(fieldsOf(body, ''))];
@@ -119,13 +121,18 @@ export async function probe(url: string, probes: readonly Probe[]) {
   return results;
 }
 
-function send(url: string, [title, { json, headers } = {}]: Probe): Promise<Response> {
+function jsonIn(text: string, type: string | undefined) {
+  if (text.startsWith('ippool ')) return cniResultOf(text);
+  return type?.endsWith('json') && text !== '' ? JSON.parse(text) : undefined;
+}
+
+function send(url: string, [title, { json, text, headers } = {}]: Probe): Promise<Response> {
   const [method = '', path = ''] = title.split(' ');
   return fetch(`${url}${path}`, {
     method,
     redirect: 'manual',
     headers: { ...headers, ...(json && { 'Content-Type': 'application/json' }) },
-    body: json ? JSON.stringify(json) : null,
+    body: json ? JSON.stringify(json) : text,
   });
 }
 
