@@ -318,7 +318,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: ippool
-          image: ippool:2.0.0
+          image: ippool:3.0.0
           imagePullPolicy: IfNotPresent
           args:
             - serve

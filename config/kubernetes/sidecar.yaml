@@ -62,7 +62,7 @@ spec:
       # With `restartPolicy: Always`, it starts before the other containers and stops after them.
       initContainers:
         - name: ippool
-          image: ippool:2.0.0
+          image: ippool:3.0.0
           imagePullPolicy: IfNotPresent
           restartPolicy: Always
           args:

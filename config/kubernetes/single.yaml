@@ -64,7 +64,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: ippool
-          image: ippool:2.0.0
+          image: ippool:3.0.0
           imagePullPolicy: IfNotPresent
           args:
             - serve

@@ -2,8 +2,8 @@ apiVersion: v2
 name: ippool
 description: Gives every VM its own IP address
 type: application
-version: 2.0.0
+version: 3.0.0
 # The tag of the image, unless image.tag is set.
-appVersion: 2.0.0
+appVersion: 3.0.0
 # Sidecars are init containers with `restartPolicy: Always`.
 kubeVersion: '>=1.29.0-0'
