@@ -2,7 +2,6 @@ import { lostQuorumIn } from '../base/lost-quorum.ts';
 import { ApiError, bodyWithLostQuorum, Unreachable } from '../client/errors.ts';
 import type { Command, Context } from './command.ts';
 import type { ClientConnection } from './connect/connection.ts';
-import { refuseOlderService } from './connect/older-service.ts';
 import { errorReportOf, exitCodeOf, withNetworkNames } from './exit.ts';
 import { withIdHint } from './find/find-vm.ts';
 import type { Io } from './io.ts';
@@ -79,7 +78,6 @@ export async function runCommand(
         throw new Unreachable(connection.client.server, 'another web server answers there');
       }
     }
-    if (connection) await refuseOlderService(connection.client, error);
     const lost = lostQuorumIn(error);
     if (lost && connection && error instanceof ApiError) {
       const { withLocalNames } = await import('./connect/node-names.ts');

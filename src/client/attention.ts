@@ -204,12 +204,10 @@ function replacedAttention({ replaced_services = [] }: SiteState['health']): Unr
 
 /** The wait is one problem. Its code says whether an agent is among the awaited. */
 function waitAttention({ host_wait }: Summary, hosts: readonly Host[]): Unrated[] {
-  const agents = hosts.filter(({ restored_at }) => restored_at !== null).map(({ name }) => name);
-  // A service of release 1.2.0 does not describe its wait for agents.
-  if (!host_wait) return hostGroupOf('hosts_awaited', agents);
+  if (!host_wait) return [];
 
   const { hosts: subjects, problem, remedy } = host_wait;
-  const kind = agents.length > 0 ? 'hosts_awaited' : 'offers_awaited';
+  const kind = hosts.some(({ restored_at }) => restored_at !== null) ? 'hosts_awaited' : 'offers_awaited';
   return [{ kind, problem, remedy: `${remedy}. Then check again`, command: 'ippool status', subjects, isWait: true }];
 }
 
@@ -307,7 +305,6 @@ function hostAttention(hosts: readonly Host[]): Unrated[] {
 }
 
 const HOST_GROUPS = {
-  hosts_awaited: 'Hosts that block allocations until they have registered their VMs again',
   hosts_offline: 'Hosts whose agent is offline',
   hosts_not_in_step: 'Hosts whose DHCP and DNS are not in step',
 } as const;

@@ -83,15 +83,8 @@ export class HostsClient {
   }
 
   /** Lists all hosts, with or without an agent. */
-  async listAll(): Promise<Hypervisor[]> {
-    try {
-      return await this.#transport.json('GET /api/v1/hypervisors');
-    } catch (error) {
-      // A service of release 1.2.0 knows only the hosts that run an agent.
-      if (!(error instanceof ApiError) || error.code !== 'route_not_found') throw error;
-      const agents = await this.list();
-      return agents.map((host) => ({ ...host, vms: null, awaited: host.restored_at !== null, programs: ['agent'] }));
-    }
+  listAll(): Promise<Hypervisor[]> {
+    return this.#transport.json('GET /api/v1/hypervisors');
   }
 
   /** Ends the wait after a loss, for one host or for all. A new VM may then get an address that a guest on such a host still uses. */

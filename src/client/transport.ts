@@ -45,8 +45,6 @@ export interface ClientOptions {
   readonly retryFor?: number | undefined;
   /** Resends a repeatable change once if its answer is lost. A release is not resent, because its VM may have started since. @internal */
   readonly resendsOnce?: boolean | undefined;
-  /** Makes a service of 1.2.0 refuse every invalid value, as later releases always do. */
-  readonly strict?: boolean;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -129,7 +127,7 @@ export class Transport {
 
   constructor(options: ClientOptions) {
     // Not in the parameter list, because the published declaration would repeat it, and name an option that it omits.
-    const { server, serverInUse, token, actor, traceparent, fetch: send, strict, onWarning } = options;
+    const { server, serverInUse, token, actor, traceparent, fetch: send, onWarning } = options;
     const { timeout = TIMEOUT_MS, retryFor = 0, resendsOnce = false } = options;
     this.#onWarning = onWarning;
     const socketPath = /^unix:(?:\/\/)?(\/.+)$/.exec(server)?.[1];
@@ -140,7 +138,6 @@ export class Transport {
       ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
       ...(actor === undefined ? {} : { 'X-Actor': actor }),
       ...(traceparent === undefined ? {} : { traceparent }),
-      ...(strict ? { Prefer: 'handling=strict' } : {}),
     };
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;

@@ -145,7 +145,6 @@ export class ConsoleStore {
     return new Client({
       server: consoleUrlOf(''),
       fetch: (url, init) => this.#fetch(url, init),
-      strict: true,
       onWarning,
     });
   }

@@ -206,7 +206,7 @@ describe('restore and resume on a data folder', () => {
 });
 
 describe('hosts without an agent', () => {
-  it('are listed with their VMs and their last call, but are no agents to programs of 1.2.0, and raise no alarm', async (t) => {
+  it('are listed with their VMs and their last call, are not in the list of agents, and raise no alarm', async (t) => {
     const { app, admin, hv1, hv2, allocate, run } = await start(t);
     const heard = new Date(app.clock.now).toISOString();
     await allocate('second', 'web', 'hook1');

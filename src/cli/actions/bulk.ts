@@ -11,7 +11,6 @@ import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { messageOf } from '../advice/advice.ts';
 import { ALLOCATIONS, expandAddresses } from '../views/allocation.ts';
 import type { Context } from '../command.ts';
-import { isOlderService } from '../connect/older-service.ts';
 import { withTtl } from '../exchange/columns.ts';
 import { describePlace, type FileRows } from '../../importer/rows/file-rows.ts';
 import { openImportFile } from '../exchange/open-file.ts';
@@ -162,7 +161,7 @@ async function reportInterruption(
 }
 
 async function report(
-  { input, out, client }: Context,
+  { input, out }: Context,
   { file, source, vms }: Origin,
   outcomes: readonly Outcome[],
 ): Promise<number> {
@@ -171,14 +170,8 @@ async function report(
   else if (input.on('quiet')) for (const address of allocations.flatMap(expandAddresses)) await out.line(address);
   else if (allocations.length > 0) await out.list(allocations, ALLOCATIONS);
 
-  // A service of 1.2.0 changes existing allocations, and warns that it has ignored keep_existing.
   const kept = outcomes.filter(({ line, status }) => status === 200 && vms.has(line));
-  if (
-    kept.length > 0 &&
-    out.isTable &&
-    !input.on('quiet') &&
-    !(await isOlderService(await client()).catch(() => false))
-  ) {
+  if (kept.length > 0 && out.isTable && !input.on('quiet')) {
     const names = abbreviateNames([...new Set(kept.map(({ line }) => vms.get(line) ?? ''))]);
     out.note(oneLine(`Already allocated, and left unchanged: ${names}`));
   }

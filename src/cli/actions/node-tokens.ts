@@ -5,7 +5,6 @@ import { ApiError } from '../../client/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import { isTokenOfNode } from '../../core/access/decide-node-tokens.ts';
 import type { Context } from '../command.ts';
-import { orForOlderService } from '../connect/older-service.ts';
 
 interface NodeRemoval {
   /** The node, or the ID or address of its member. */
@@ -21,13 +20,12 @@ export async function removeWithTokens(
   { node, name, tokens }: NodeRemoval,
   out: Pick<Context['out'], 'warn'>,
 ): Promise<string[]> {
-  const { cluster } = client;
-  await orForOlderService(client, cluster.remove(node, { revokeTokens: true }), () => cluster.remove(node));
+  await client.cluster.remove(node, { revokeTokens: true });
 
   const own = tokens.filter((token) => isTokenOfNode(token, name));
   if (own.length === 0) return [];
 
-  // The last admin token stays, and a service of 1.2.0 revokes none. A 401 means that the caller's own token was among the revoked ones.
+  // The last admin token stays. A 401 means that the caller's own token was among the revoked ones.
   const after = await client.tokens
     .list()
     .catch((error: unknown) => (error instanceof ApiError && error.status === 401 ? [] : own));

@@ -4,7 +4,6 @@ import { isGuestRunning } from '../../api/wording/chain-words.ts';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { commandLine, connectionFlagsOf } from '../advice/command-line.ts';
 import type { Context } from '../command.ts';
-import { orForOlderService } from '../connect/older-service.ts';
 import type { SearchArea } from '../find/find-allocation.ts';
 import type { Input } from '../parse/input.ts';
 import { formatSpan } from '../views/allocation.ts';
@@ -23,8 +22,6 @@ export function warnOfRunningGuest({ out }: Context, vmId: string, line: string)
     `The guest of VM ${vmId} still runs, but has lost DHCP and DNS for what was released. To undo that, run: ${line}`,
   );
 }
-
-type ReleasedAddress = Pick<NetworkAllocation, 'network_id' | 'ip'>;
 
 interface Guest {
   readonly vmId: string;
@@ -66,18 +63,11 @@ export class GuestReleases {
     // A domain's UUID would spare the addresses that a user has entered under the VM's own ID.
     const id = all.find(({ linked_uuid }) => linked_uuid)?.vm_id ?? vmId;
     const isPart = (network ?? nic) !== undefined;
-    const release = this.#client.ip.release(id, {
+    const { released = [] } = await this.#client.ip.release(id, {
       network: network ?? '*',
       nic: isPart ? (nic ?? '*') : undefined,
       vrf,
     });
-    const releaseEach = async () => {
-      for (const allocation of all) await this.#client.allocations.release(allocation.id);
-      return { released: all };
-    };
-    const { released = [] } = await (isPart
-      ? orForOlderService<{ released?: readonly ReleasedAddress[] }>(this.#client, release, releaseEach)
-      : release);
 
     return released.map(({ network_id, ip }) => {
       const allocation = all.find((one) => one.network_id === network_id && one.ip === ip);

@@ -1,3 +1,4 @@
+import { changeList } from '../../base/collections/list-change.ts';
 import { BULK_LIMIT, COUNT_LIMIT, WAIT_LIMIT } from '../../api/values/limits.ts';
 import type { AllocationRequest, NetworkAllocation } from '../../client/client.ts';
 import { warnOfLooseAddresses } from '../advice/loose-addresses.ts';
@@ -5,7 +6,6 @@ import { warnOfRouterAddresses } from '../advice/router-address.ts';
 import { ALLOCATIONS, expandAddresses, printAllocation } from '../views/allocation.ts';
 import { type Command, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
 import { DATE_FLAGS, MAP_FLAG, RENAME_VRF_FLAG } from '../exchange/read-flags.ts';
-import { allocateWithChanges, withWholeLists } from '../connect/older-service.ts';
 import { idempotencyKeyOf, withIdempotencyKey } from '../flags/idempotency-key.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
@@ -144,9 +144,10 @@ export const allocate: Command = {
 
     const service = await client();
     // Without a VM or a key of the user's, the allocations are new, so their lists are empty.
-    const body = (request.vm_id ?? idempotencyKey) === undefined ? withWholeLists(request, []) : request;
+    const body = (request.vm_id ?? idempotencyKey) === undefined ? withWholeLists(request) : request;
     const send = (key: string | undefined) => {
-      const create = (terms: AllocationRequest) => allocateWithChanges(service, { ...body, ...terms }, key);
+      const create = (terms: AllocationRequest) =>
+        service.allocations.create({ ...body, ...terms }, { idempotencyKey: key });
       return sendSetAside(input, create).catch(async (error: unknown) => {
         const network = await (await advice()).networkInsteadOfDefault(context, error);
         return sendSetAside(input, (terms) => create({ ...terms, network }));
@@ -204,4 +205,13 @@ function requestOf(input: Input): AllocationRequest {
     ttl: input.seconds('ttl'),
     wait: input.whole('wait', 1, WAIT_LIMIT),
   });
+}
+
+/** Replaces the changes of tags and aliases with the lists that they give a new allocation. */
+function withWholeLists({ tag_changes, alias_changes, ...request }: AllocationRequest): AllocationRequest {
+  return {
+    ...request,
+    ...(tag_changes && { tags: changeList([], tag_changes) }),
+    ...(alias_changes && { aliases: changeList([], alias_changes) }),
+  };
 }

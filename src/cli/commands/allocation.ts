@@ -1,11 +1,9 @@
-import { PoolError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { AllocationChange, NetworkAllocation, Vm } from '../../client/client.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { isSameHost } from '../../core/pool/owner/normalize.ts';
 import { ALLOCATIONS, formatSpan, printAllocation } from '../views/allocation.ts';
 import { type Command, type Context, NETWORK_FLAG, VRF_FLAG } from '../command.ts';
-import { isOlderService } from '../connect/older-service.ts';
 import { commandLine, connectionFlagsOf, lineInVrf } from '../advice/command-line.ts';
 import { findAllocation, findByName, findOfNic, isUnknownName, searchAreaOf } from '../find/find-allocation.ts';
 import { exists, vmIdToShow } from '../find/find-vm.ts';
@@ -103,14 +101,6 @@ export const allocationEdit: Command = {
 
     const service = await client();
     const found = await findOfNic(service, input.operand ?? '', searchAreaOf(input));
-    // A service of 1.2.0 would ignore whole_nic, and change only one address.
-    if (found.length > 1 && (await isOlderService(service))) {
-      throw new PoolError(
-        'usage',
-        'The service is too old to change several addresses at once: upgrade it, or edit each by its address',
-      );
-    }
-
     const [main] = found;
     const changed = await service.allocations.update(main.id, change, { wholeNic: found.length > 1 });
     const edited: NetworkAllocation[] = [];

@@ -1,6 +1,5 @@
 import type { Tenant } from '../../api/schemas/tokens.ts';
 import type { Command } from '../command.ts';
-import { isOlderService } from '../connect/older-service.ts';
 import { defined } from '../parse/input.ts';
 import { ONLY_GIVEN_FLAG } from '../flags/lists.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
@@ -62,11 +61,7 @@ export const tenantSet: Command = {
       ...readRequestsFlag(input),
     });
     const cleared = input.on('only') && { vrfs: [], networks: [], addresses: null, prefixes: null, requests: null };
-    const service = await client();
-    // A service of 1.2.0 would clear the omitted fields.
-    const known = (await isOlderService(service)) ? await service.tokens.tenants() : [];
-    const kept = known.find(({ name }) => name === request.name);
-    const tenant = await service.tokens.setTenant({ ...kept, ...cleared, ...request });
+    const tenant = await (await client()).tokens.setTenant({ ...cleared, ...request });
     await out.value(tenant, `Tenant ${tenant.name} changed successfully`, [
       ['VRFs', tenant.vrfs.join(', ')],
       ['Networks', await out.named(tenant.networks.join(', '))],

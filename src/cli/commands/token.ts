@@ -7,7 +7,6 @@ import type { Command, Context } from '../command.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, flagError } from '../parse/input.ts';
 import { withOwnSecret } from '../actions/own-secret.ts';
-import { orForOlderService } from '../connect/older-service.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import {
   QUOTA_FLAGS,
@@ -136,9 +135,7 @@ export const tokenRotate: Command = {
     const { prepareSavedSecrets } = await import('../connect/saved-secrets.ts');
     const updateSavedSecrets = await prepareSavedSecrets(context);
 
-    const rotate = (secret: string) =>
-      orForOlderService(service, service.tokens.rotate(name, grace, secret), () => service.tokens.rotate(name, grace));
-    const token = await withOwnSecret(out, newSecret(), rotate);
+    const token = await withOwnSecret(out, newSecret(), (secret) => service.tokens.rotate(name, grace, secret));
     updateSavedSecrets(token);
     return show(token, 'rotated', input, out);
   },

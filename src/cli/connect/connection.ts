@@ -56,7 +56,7 @@ export async function connect(
     const warning = ignoredUrlWarning(target, flags, env);
     if (warning !== undefined) onWarning(warning);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
-    const options = { server, token, actor, traceparent, strict: true, resendsOnce: true, onWarning };
+    const options = { server, token, actor, traceparent, resendsOnce: true, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
     if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined) {
       return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
@@ -84,7 +84,7 @@ export async function connect(
   const { handle, close } = await withNotice(stderr, db, () => openFolder(isTemporary ? undefined : db, fatal));
   const fetch = fetchOf((request, response) => void handle(request, response));
   return {
-    client: new Client({ server: 'http://localhost', actor, traceparent, fetch, strict: true, onWarning }),
+    client: new Client({ server: 'http://localhost', actor, traceparent, fetch, onWarning }),
     close,
   };
 }

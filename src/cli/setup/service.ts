@@ -144,7 +144,7 @@ export class Service {
   }
 
   clientWith(token: string | undefined): Client {
-    return new Client({ ...this.#options, token, strict: true });
+    return new Client({ ...this.#options, token });
   }
 
   /**

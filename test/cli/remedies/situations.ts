@@ -773,11 +773,11 @@ const TOKENS: readonly Situation[] = [
         const token = { token: `token-${node}`, name: `node:${node}`, digest: node, role: 'admin' } as const;
         app.reducers.apply({ type: 'token_added', ...token, at: app.clock.now, actor: 'root' });
       }
-      // A service of 1.2.0 removes the node, but revokes nothing.
-      const older = { tokens: admin.tokens, cluster: { remove: (node: string) => admin.cluster.remove(node) } };
+      // This service removes the node, but leaves its token.
+      const service = { tokens: admin.tokens, cluster: { remove: (node: string) => admin.cluster.remove(node) } };
       const removal = { node: 'n3', name: 'n3', tokens: await admin.tokens.list() };
       const warnings: string[] = [];
-      await removeWithTokens(older as Client, removal, { warn: (text) => void warnings.push(text) });
+      await removeWithTokens(service as Client, removal, { warn: (text) => void warnings.push(text) });
       return once(warnings.join());
     },
     changes: ['token node:n3'],

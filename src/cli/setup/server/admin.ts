@@ -124,6 +124,5 @@ async function connectorOf(settings: ServiceSettings): Promise<Connect> {
       actor: 'root',
       fetch: nodeFetch(undefined, tls),
       timeout: ENDPOINT_TIMEOUT_MS,
-      strict: true,
     });
 }

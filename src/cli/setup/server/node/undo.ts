@@ -182,5 +182,5 @@ async function planAgent(urls: readonly string[], port: number, programs: Progra
 
 function clientAt({ url, ca }: ServiceEndpoint, { secret }: Admin): Client {
   const fetch = nodeFetch(undefined, { ca: ca() });
-  return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: ENDPOINT_TIMEOUT_MS, strict: true });
+  return new Client({ server: url, token: secret, actor: 'root', fetch, timeout: ENDPOINT_TIMEOUT_MS });
 }
