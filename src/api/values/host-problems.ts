@@ -4,7 +4,7 @@ import type { HostProblem, ProblemDetails } from './problem-details.ts';
 
 interface ProblemLists {
   readonly problems: readonly string[];
-  /** Absent if the texts come from an agent, a service, or the data of 1.2.0. */
+  /** Absent if the agent has sent only the texts, as in the data of 1.2.0. */
   readonly problem_details?: readonly ProblemDetails[] | undefined;
 }
 

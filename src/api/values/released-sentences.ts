@@ -1,9 +1,6 @@
 /*
- * Release 1.2.0 has only sentences where later releases also have fields. Its agents and services send them, and stored data holds them.
+ * Stored reports from before 2.0.0 have only sentences where later ones also have fields, and the API lets an agent omit those fields.
  * This is the only file that reads such a sentence, and its patterns never change.
- *
- * A service of 1.2.0 reads the sentences of a current agent in the same way, and so does a cluster until its log has the new format. So
- * the agent keeps their wording as long as 1.2.0 is supported.
  */
 import { parseCidr } from '../../base/net/cidr.ts';
 import type { WithRemedy } from '../../base/remedy.ts';

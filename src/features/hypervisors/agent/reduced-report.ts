@@ -18,16 +18,10 @@ export function reducedReport(report: HostReport, { status, details }: ApiError)
 
   // A list has the names that a hypervisor's users have chosen, so one of its entries may be invalid.
   const refused = String(details.field);
-  const invalid = lists.filter((field) => refused.startsWith(`${field}[`));
-  if (invalid.length > 0 && !refused.endsWith('.problem_kind')) return without(report, invalid);
-
-  const older = forPreviousRelease(report);
-  return JSON.stringify(older).length < JSON.stringify(report).length ? older : undefined;
-}
-
-/** Omits the fields that a service or cluster node of 1.2.0 refuses as unknown. */
-function forPreviousRelease({ defined, problem_details, inventory, ...report }: HostReport): HostReport {
-  return { ...report, ...(inventory && { inventory: inventory.map(({ problem_kind, ...guest }) => guest) }) };
+  return without(
+    report,
+    lists.filter((field) => refused.startsWith(`${field}[`)),
+  );
 }
 
 /** Returns undefined if the report has none of the fields. */

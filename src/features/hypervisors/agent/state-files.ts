@@ -4,13 +4,10 @@ import { Check } from 'typebox/schema';
 import { isGuarded, type VmRecord } from './record.ts';
 
 /**
- * The version of the format. Version 2 added the memory of guests, the epoch, and the machine. Version 3 is read like version 2. An agent
- * discards files with a version that it does not know, and a released version never gains a field (test/compatibility checks that).
+ * The version of the format. Version 2 added the memory of guests, the epoch, and the machine. Later versions are read like version 2. An
+ * agent discards files with a version that it does not know, and a released version never gains a field (test/compatibility checks that).
  */
-const VERSION = 3;
-/** The version of a record with one of the `RARE_FLAGS`. Few records have one, so going back to 1.2.0 keeps all the others. */
-const VERSION_WITH_RARE_FLAG = 4;
-const RARE_FLAGS: readonly string[] = ['mayBeStatic', 'mayRunElsewhere'];
+const VERSION = 4;
 
 /** Checks the content of a file, and converts it to the current version. */
 type Reader = (content: unknown, version: number) => unknown;
@@ -68,16 +65,14 @@ export const READERS = {
 } as const satisfies Record<string, Reader>;
 
 export function formatFile(content: object): string {
-  const text = JSON.stringify(content);
-  const hasRareFlag = RARE_FLAGS.some((flag) => text.includes(`"${flag}":true`));
-  return `{"version":${hasRareFlag ? VERSION_WITH_RARE_FLAG : VERSION},"content":${text}}`;
+  return JSON.stringify({ version: VERSION, content });
 }
 
 /** @throws Error with the reason why the file is not usable */
 export function parseFile(text: string, reader: Reader): unknown {
   const { version, content } = checked(Type.Object({}), JSON.parse(text)) as { version: unknown; content: unknown };
-  if (version !== 1 && version !== 2 && version !== VERSION && version !== VERSION_WITH_RARE_FLAG) {
-    throw new Error(`its version is not between 1 and ${VERSION_WITH_RARE_FLAG}`);
+  if (typeof version !== 'number' || !Number.isInteger(version) || version < 1 || version > VERSION) {
+    throw new Error(`its version is not between 1 and ${VERSION}`);
   }
   return reader(content, version);
 }

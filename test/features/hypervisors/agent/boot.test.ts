@@ -4,7 +4,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Segment, type SegmentDnsmasq } from '../../../../src/features/hypervisors/agent/segment.ts';
 import type { DhcpEntry } from '../../../../src/api/schemas/hosts.ts';
 import { isStarting } from '../../../../src/api/values/host-problems.ts';
-import { detailsOfSentence } from '../../../../src/api/values/released-sentences.ts';
 import { startLan } from './service.ts';
 import { Hypervisor } from './site.ts';
 
@@ -121,7 +120,6 @@ describe('a segment after a boot', () => {
     await segment.keeper.start();
     await pass(119);
     assert.match(segment.reportedProblems[0].text, /^not running/);
-    assert.ok(detailsOfSentence(segment.reportedProblems[0].text).is_starting, 'a service of 1.2.0 reads the text');
     assert.ok(isStarting(segment.reportedProblems));
     assert.ok(!isStarting([...segment.reportedProblems, { kind: 'other' }]));
     await pass(2);

@@ -25,18 +25,10 @@ describe('reducedReport', () => {
     ]);
   });
 
-  it('a service of 1.2.0 gets everything but the fields that it does not know', () => {
-    const guest = { vmid: '100', problem: 'It has the UUID of 101' };
-    const known = { ...ESSENTIAL, kept, missing, problems: ['It fails'], inventory: [guest] };
-    const inventory = [{ ...guest, problem_kind: 'stopped_copy' }];
-    const report = { ...known, defined: [], problem_details: [{ kind: 'other' }], inventory };
-    assert.deepEqual(reducedReport(report, refusal(400, 'inventory[0].problem_kind')), known);
-    assert.equal(reducedReport(known, refusal(400)), undefined);
-  });
-
   it('an invalid entry costs only its own list', () => {
     const report = { ...ESSENTIAL, kept, defined: ['web'], problem_details: [] };
     assert.deepEqual(reducedReport({ ...report, missing }, refusal(400, 'missing[0].remedy')), report);
+    assert.equal(reducedReport(report, refusal(400, 'problem_details')), undefined);
     assert.equal(reducedReport(report, refusal(503)), undefined);
   });
 });

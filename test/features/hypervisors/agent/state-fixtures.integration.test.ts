@@ -11,8 +11,6 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { keptHolds } from '../../../../src/features/hypervisors/agent/memory.ts';
-import { newRecord } from '../../../../src/features/hypervisors/agent/record.ts';
-import { formatFile } from '../../../../src/features/hypervisors/agent/state-files.ts';
 import { StateFolder } from '../../../../src/features/hypervisors/agent/state-folder.ts';
 import { uuidOf } from './libvirt/xml.ts';
 import { Hypervisor, macOf } from './site.ts';
@@ -131,7 +129,7 @@ describe('a saved guest in a state folder', () => {
   });
 });
 
-it("the agent remembers that a held address was a NIC's second one, and such a record has version 4", async (t) => {
+it("the agent remembers that a held address was a NIC's second one", async (t) => {
   const hv = await open(t, 4);
   await hv.stop();
   const folder = await StateFolder.open(hv.settings.state_dir, { info: assert.fail, warn: assert.fail });
@@ -141,13 +139,6 @@ it("the agent remembers that a held address was a NIC's second one, and such a r
     record.retired.map(({ ip, mayBeStatic }) => [ip, mayBeStatic]),
     [['10.9.0.4', true]],
   );
-
-  const versions = [record, { ...record, retired: [] }].map((each) => JSON.parse(formatFile(each)).version);
-  assert.deepEqual(versions, [4, 3]);
-});
-
-it('the record of a VM that may run on another host has version 4', () => {
-  assert.equal(JSON.parse(formatFile({ ...newRecord('vm1'), mayRunElsewhere: true })).version, 4);
 });
 
 it('while the service is down, an agent serves the address of a Proxmox container from a state folder of format version 3', async (t) => {
