@@ -26,11 +26,8 @@ export function mounted({ prefix, errorHandler, routes }: MountedApi, admit: Mid
 }
 
 /** Returns the services that a mounted API shares with ours: access checks, rate limits, body parsing, and the logging of failures. */
-export function sharedServicesOf(
-  { health, identify = anonymous, limits, revisions, stalls }: AppOptions,
-  bodyLimit?: number,
-) {
-  const read = bodyReader(bodyLimit);
+export function sharedServicesOf({ health, identify = anonymous, limits, revisions, stalls }: AppOptions) {
+  const read = bodyReader();
   const readText = textReader(BULK_BODY_LIMIT);
   const readStray = strayReader();
   const callerOf = ({ req, state }: Context) =>

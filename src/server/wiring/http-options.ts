@@ -8,7 +8,7 @@ import { Requests } from '../http/metrics/requests.ts';
 import { SITE_REALM } from '../../core/roster/events.ts';
 import { RefusedAgents } from '../http/refused-agents.ts';
 import { Templates } from '../http/requests/templates.ts';
-import { CNI_BODY_LIMIT, cniApi } from '../integration/cni/api.ts';
+import { cniApi } from '../integration/cni/api.ts';
 import { ovnApi } from '../integration/ovn/api.ts';
 import { tokenlessOf } from './callers.ts';
 import { metricsOf } from './metrics.ts';
@@ -71,7 +71,7 @@ export function httpOptionsOf(parts: ServiceParts): AppOptions {
 export async function integrationsOf({ config, cases, states, store }: ServiceParts, http: AppOptions) {
   const netbox = config.hasNetbox ? await import('../integration/netbox/api.ts') : undefined;
   return [
-    cniApi(cases, sharedServicesOf(http, CNI_BODY_LIMIT)),
+    cniApi(cases, sharedServicesOf(http)),
     ...(config.hasOvn ? [ovnApi(cases.ovn, sharedServicesOf(http))] : []),
     ...(netbox ? [netbox.netboxApi({ cases, tenants: states.tokens.tenants, store }, sharedServicesOf(http))] : []),
   ];

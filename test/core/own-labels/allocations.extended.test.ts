@@ -31,7 +31,7 @@ for (const [name, edit] of Object.entries(EDITS)) {
       await site.cni('ADD', 'hv1').expect(200);
       await label(site, '10.1.0.2');
       assert.match((await site.cni('ADD', 'hv2')).text, /in use on hv1/);
-      await site.cni('DEL', 'hv1').expect(204);
+      await site.cni('DEL', 'hv1').expect(200);
       assert.deepEqual(await site.ips(''), []);
     });
 

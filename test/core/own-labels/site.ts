@@ -1,4 +1,5 @@
 import { startVmSite } from '../../server/http/vms/site.ts';
+import { cniBody } from '../../support/cni-body.ts';
 
 export const TEAM = { team: 'web' };
 
@@ -17,9 +18,9 @@ export async function startMarkSite() {
     netbox: (method: string, path: string, body?: object) => site.api[method](`/netbox/api/ipam/${path}`).send(body),
     cni: (command: string, host: string, args = '') =>
       site.api
-        .post(`/cni/v1/${command}`)
+        .post(`/cni/v2/${command}`)
         .set({ 'CNI-Host': host, 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0', 'CNI-Args': args })
-        .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } }),
+        .send(cniBody({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } })),
     all: async (path = '/allocations') => (await site.get(path)).body,
   };
 }

@@ -9,6 +9,7 @@ import { MemoryStore } from '../../../src/core/store/memory.ts';
 import { NAMES, STATE } from '../../api/calls.ts';
 import { createTestApp } from '../../support/app.ts';
 import { FakeMembership, member, UNPROBED } from '../../support/fake-membership.ts';
+import { cniBody } from '../../support/cni-body.ts';
 
 const CNI_CONFIG = { cniVersion: '1.1.0', name: 'lan', ipam: { type: 'ippool' } };
 
@@ -60,8 +61,8 @@ describe('a node', () => {
   it('a node fetches the latest changes from the store once for each read through the NetBox and CNI APIs', async (t) => {
     const { api, barriersOf } = await start(t);
     assert.equal(await barriersOf(api.get('/netbox/api/ipam/ip-addresses/').expect(200)), 1);
-    assert.equal(await barriersOf(api.post('/cni/v1/CHECK').send(CNI_CONFIG)), 1);
-    assert.equal(await barriersOf(api.post('/cni/v1/STATUS').send(CNI_CONFIG).expect(204)), 0);
+    assert.equal(await barriersOf(api.post('/cni/v2/CHECK').send(cniBody(CNI_CONFIG))), 1);
+    assert.equal(await barriersOf(api.post('/cni/v2/STATUS').send(cniBody(CNI_CONFIG)).expect(200)), 0);
     assert.equal(await barriersOf(api.get(OVN_STATUS_PATH).expect(200)), 0);
   });
 

@@ -6,6 +6,7 @@ import request from 'supertest';
 import { ippool } from '../../cli/in-process.ts';
 import { RosterSite } from '../../core/roster/site.ts';
 import { hookBody } from '../../support/hook-body.ts';
+import { cniBody } from '../../support/cni-body.ts';
 
 type Fields = Readonly<Record<string, string>>;
 
@@ -109,7 +110,7 @@ describe('a VM whose recorded address may have gone to another VM since the back
         .post('/cni/v2/ADD')
         .set({ 'CNI-Host': 'hv1', 'CNI-ContainerID': 'job', 'CNI-Ifname': 'eth0' })
         .type('text/plain')
-        .send(`files=all\n--\n${JSON.stringify({ cniVersion: '1.1.0', name: 'default', ipam: { type: 'ippool' } })}`);
+        .send(cniBody({ cniVersion: '1.1.0', name: 'default', ipam: { type: 'ippool' } }));
     assert.match((await add()).text, /"172\.16\.0\.4\/24"/);
     await site.restore([...site.events]);
     assert.match((await add()).text, /"details":"agents_pending"/);

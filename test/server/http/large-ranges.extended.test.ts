@@ -4,6 +4,7 @@ import { Session } from 'node:inspector/promises';
 import { after, describe, it } from 'node:test';
 import { sized } from '../../support/size.ts';
 import { SCOPED_REQUESTS, type ScopedRequest, type Targets } from './access/scope-requests.ts';
+import { cniBody } from '../../support/cni-body.ts';
 
 // V8 counts the blocks only of code that is compiled after this, so the runner gives this file a process of its own.
 const session = new Session();
@@ -72,7 +73,7 @@ async function start() {
     records: [],
   };
   /** Resolves with the response, unless it is a fault of the server. */
-  const send = async (method: string, path: string, body?: object, headers = {}) => {
+  const send = async (method: string, path: string, body?: object | string, headers = {}) => {
     const response = await site.api[method.toLowerCase()](path).set(headers).send(body);
     assert.notEqual(response.status, 500, `${method} ${path}: ${JSON.stringify(site.log.at(-1))}`);
     return response;
@@ -199,8 +200,8 @@ describe('with a /32 of IPv6, delegated prefixes, and large ranges and reservati
       for (const command of ['STATUS', 'ADD', 'CHECK', 'DEL', 'ADD', 'GC']) {
         const response = await send(
           'POST',
-          `/cni/v1/${command}`,
-          { ...config, 'cni.dev/valid-attachments': [] },
+          `/cni/v2/${command}`,
+          cniBody({ ...config, 'cni.dev/valid-attachments': [] }),
           headers,
         );
         assert.ok(response.ok, `${command}: ${response.text}`);

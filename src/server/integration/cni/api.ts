@@ -18,14 +18,14 @@ import {
   requireValidRoutes,
   requireVersion,
 } from './config.ts';
-import { NO_FOLDER, openPluginFolder, type PluginFolder, prependOrders, splitBody } from './folder.ts';
+import { openPluginFolder, type PluginFolder, prependOrders, splitBody } from './folder.ts';
 import { errorView, requireSameResult } from './responses.ts';
 import { resultView } from './result.ts';
 
 const PREFIX = '/cni';
 
 /** A GC request lists all containers of a host, with about 200 bytes for each. */
-export const CNI_BODY_LIMIT = 1024 * 1024;
+const CNI_BODY_LIMIT = 1024 * 1024;
 
 interface CniUseCases {
   readonly attachments: Attachments;
@@ -37,7 +37,7 @@ type Command = (scope: Scope, call: CniCall, folder: PluginFolder, ctx: Context)
 
 /**
  * The logic of the CNI IPAM plugin. config/cni/ippool posts its standard input to the route of its command, with its environment in
- * headers. Below /v2, it adds its saved responses (folder.ts); the plugin of release 1.2.0 has none, and calls /v1.
+ * headers, and its saved responses before the input (folder.ts).
  * https://github.com/containernetworking/cni/blob/main/SPEC.md
  */
 export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: Server) {
@@ -46,22 +46,13 @@ export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: 
   /** Registers a CNI command. @param operation the operation of our own API whose permission and rate limit apply */
   const command = (name: string, operation: OperationId, run: Command) => {
     const check = name === 'DEL' ? checkConfigOfDel : checkConfig;
-    const admit = async (ctx: Context) => {
-      const scope = await server.admit(ctx, operation, { isProbe: name === 'STATUS' });
-      if (scope.host === undefined) return scope;
-      throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
-    };
-
-    router.post(`${PREFIX}/v1/${name}`, async (ctx) => {
-      const scope = await admit(ctx);
-      const config = await server.readBody<CniConfig>(ctx, check);
-      const result = await run(scope, callOf(ctx, config), NO_FOLDER, ctx);
-      if (result === undefined) ctx.status = 204;
-      else setJson(ctx, result);
-    });
 
     router.post(`${PREFIX}/v2/${name}`, async (ctx) => {
-      const scope = await admit(ctx);
+      const scope = await server.admit(ctx, operation, { isProbe: name === 'STATUS' });
+      if (scope.host !== undefined) {
+        throw new PoolError('forbidden', 'CNI needs a token that was created without --own');
+      }
+
       const { listing, json } = await splitBody(await server.readText(ctx), CNI_BODY_LIMIT);
       const call = callOf(ctx, validOf<CniConfig>(check(json)));
       const folder = await openPluginFolder(attachmentFolders, ctx, scope, call, listing);
@@ -107,7 +98,10 @@ export function cniApi({ attachments, attachmentFolders }: CniUseCases, server: 
   });
 
   router.all(`${PREFIX}/{*rest}`, ({ method, path }) => {
-    throw new PoolError('route_not_found', `No route ${method} ${path.slice(0, 128)}`);
+    throw new PoolError(
+      'route_not_found',
+      `No route ${method} ${path.slice(0, 128)}: replace the plugin with this release's config/cni/ippool`,
+    );
   });
 
   return { prefix: PREFIX, errorHandler: errors(server), routes: router.routes() as Middleware };

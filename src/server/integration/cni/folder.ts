@@ -28,7 +28,7 @@ export interface PluginFolder {
   offer(): Promise<boolean>;
 }
 
-export const NO_FOLDER: PluginFolder = {
+const NO_FOLDER: PluginFolder = {
   add: (_vmId, attach) => attach(),
   remove: (_isGone, detach) => detach(),
   offer: () => Promise.resolve(true),

@@ -7,6 +7,7 @@ import { createTestApp } from '../../../support/app.ts';
 import { settled } from '../../../support/manual-store.ts';
 import { ipOf, isPending, requestOf, SCOPE } from '../../../support/service.ts';
 import { EVERY_TURN, until } from '../../../support/until.ts';
+import { cniBody } from '../../../support/cni-body.ts';
 
 const MANY = 600;
 const MAC = '52:54:00:00:00:01';
@@ -58,9 +59,9 @@ describe('while half of a large commit is applied', () => {
       api.put('/api/v1/vms/declared').send({ nics: [{ name: 'eth0', networks: ['default'] }] }),
       api.put('/api/v1/hosts/hv1/vms/guest').send({ reason: 'start', nics: [{ mac: MAC, networks: ['default'] }] }),
       api
-        .post('/cni/v1/ADD')
+        .post('/cni/v2/ADD')
         .set({ 'CNI-Host': 'node', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' })
-        .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'default' } }),
+        .send(cniBody({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'default' } })),
     ]);
     // A probe is answered meanwhile, which also gives the other requests the time to arrive.
     await api.get('/api/v1/health').expect(200);

@@ -10,6 +10,7 @@ import type { Reducers } from '../../../../src/core/store/reducers.ts';
 import type { Store } from '../../../../src/core/store/store.ts';
 import { Random } from '../../../faults/random.ts';
 import { createTestApp, NOW, type TestApp } from '../../../support/app.ts';
+import { cniBody, cniResultOf } from '../../../support/cni-body.ts';
 
 export interface Storage {
   /** The number of nodes that share the data. */
@@ -126,8 +127,12 @@ export class Site {
       path: path.startsWith('/') ? path : `/api/v1/${path}`,
       headers: { ...headers, ...(body && { 'Content-Type': 'application/json' }) },
     });
-    const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
-    return { isOk: response.statusCode! < 300, body: JSON.parse((await text(response)) || '{}') };
+    const isCni = path.startsWith('/cni/');
+    const [response] = (await once(sent.end(isCni ? cniBody(body) : JSON.stringify(body)), 'response')) as [
+      IncomingMessage,
+    ];
+    const answer = await text(response);
+    return { isOk: response.statusCode! < 300, body: isCni ? cniResultOf(answer) : JSON.parse(answer || '{}') };
   }
 
   /** Sends a request that must succeed. */

@@ -207,7 +207,7 @@ const agentConfirm: StepMaker = async (_dice, state, site) => {
 
 function cniCall(command: string, vm: string, nic: string, network: readonly string[], ip?: string): Call {
   return {
-    route: `POST /cni/v1/${command}`,
+    route: `POST /cni/v2/${command}`,
     headers: { 'CNI-Host': 'hv1', 'CNI-ContainerID': vm, 'CNI-Ifname': nic, 'CNI-Args': ip ? `IP=${ip}` : '' },
     body: { cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network } },
   };

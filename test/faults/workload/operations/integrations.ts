@@ -1,4 +1,4 @@
-import { hookBody } from '../../../support/hook-body.ts';
+import { cniBody, cniResultOf } from '../../../support/cni-body.ts';
 import { CIDRS, type Draw, prefixLengthOf } from '../draw.ts';
 import type { Json } from '../node.ts';
 import { type Operation, other, type Request, type Told } from './operation.ts';
@@ -14,14 +14,13 @@ function cni(draw: Draw, container: string, config: object = {}): Request {
       'cni-containerid': container,
       'cni-ifname': draw.maybe('nic', 'eth1') ?? 'eth0',
     },
-    body: { cniVersion: '1.1.0', name: 'pods', ipam: { network: draw.name() }, ...config },
+    body: cniBody({ cniVersion: '1.1.0', name: 'pods', ipam: { network: draw.name() }, ...config }),
   };
 }
 
-/** The request of the current plugin, whose folder is empty. The CNI result is the last line of the response. */
-function withFolder(request: Request): Request {
-  const body = `${hookBody({ host: request.headers['cni-host'] })}\n--\n${JSON.stringify(request.body)}`;
-  return { ...request, body };
+function grantedTo(vm_id: string) {
+  return (text: string) =>
+    (cniResultOf(text).ips ?? []).map(({ address }: Json) => ({ ip: withoutLength(address), vm_id }));
 }
 
 /** Multus passes the MAC of a KubeVirt guest only to ADD. */
@@ -36,12 +35,12 @@ const GUEST_MAC = '52:54:00:00:ff:01';
 const GUEST = `shop.${GUEST_MAC}`;
 
 export const CNI: readonly Operation[] = [
-  other('POST /cni/v1/ADD', 1.5, (draw) => ({
+  other('POST /cni/v2/ADD', 1.5, (draw) => ({
     ...launcher(draw, `;MAC=${GUEST_MAC}`),
-    granted: ({ ips }) => ips.map(({ address }: Json) => ({ ip: withoutLength(address), vm_id: GUEST })),
+    granted: grantedTo(GUEST),
   })),
-  other('POST /cni/v1/DEL', 1.5, (draw) => ({ ...launcher(draw), onlyOf: GUEST })),
-  other('POST /cni/v1/ADD', 6, (draw) => {
+  other('POST /cni/v2/DEL', 1.5, (draw) => ({ ...launcher(draw), onlyOf: GUEST })),
+  other('POST /cni/v2/ADD', 6, (draw) => {
     const vm_id = draw.vm();
     const network = draw.network();
     return {
@@ -49,36 +48,19 @@ export const CNI: readonly Operation[] = [
         ipam: { network: network.id },
         runtimeConfig: draw.maybe(0.2, { ips: [draw.ip(network)] }),
       }),
-      granted: ({ ips }) => ips.map(({ address }: Json) => ({ ip: withoutLength(address), vm_id })),
+      granted: grantedTo(vm_id),
     };
   }),
-  other('POST /cni/v1/DEL', 4, (draw) => {
+  other('POST /cni/v2/DEL', 4, (draw) => {
     const vm = draw.vm();
     return { ...cni(draw, vm), onlyOf: vm };
   }),
-  other('POST /cni/v1/GC', 1, (draw) => {
+  other('POST /cni/v2/GC', 1, (draw) => {
     const valid = draw.maybe(0.8, [{ containerID: draw.vm(), ifname: 'eth0' }]);
     return cni(draw, '', { 'cni.dev/valid-attachments': valid ?? null });
   }),
-  other('POST /cni/v1/CHECK', 1, (draw) => cni(draw, draw.vm())),
-  other('POST /cni/v1/STATUS', 0.3, (draw) => cni(draw, '')),
-  other('POST /cni/v2/ADD', 3, (draw) => {
-    const vm_id = draw.vm();
-    const granted = (text: string) => {
-      const { ips = [] } = JSON.parse(text.trimEnd().split('\n').at(-1));
-      return ips.map(({ address }: Json) => ({ ip: withoutLength(address), vm_id }));
-    };
-    return { ...withFolder(cni(draw, vm_id)), granted };
-  }),
-  other('POST /cni/v2/DEL', 2, (draw) => {
-    const vm = draw.vm();
-    return { ...withFolder(cni(draw, vm)), onlyOf: vm };
-  }),
-  other('POST /cni/v2/GC', 0.5, (draw) =>
-    withFolder(cni(draw, '', { 'cni.dev/valid-attachments': [{ containerID: draw.vm(), ifname: 'eth0' }] })),
-  ),
-  other('POST /cni/v2/CHECK', 0.5, (draw) => withFolder(cni(draw, draw.vm()))),
-  other('POST /cni/v2/STATUS', 0.3, (draw) => withFolder(cni(draw, ''))),
+  other('POST /cni/v2/CHECK', 1, (draw) => cni(draw, draw.vm())),
+  other('POST /cni/v2/STATUS', 0.3, (draw) => cni(draw, '')),
 ];
 
 const IPAM = '/netbox/api/ipam';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { hookBody } from '../../../support/hook-body.ts';
 import { machineOf, macOf, nicOf, startSite } from './site.ts';
+import { cniBody } from '../../../support/cni-body.ts';
 
 const RECOVERY = { reason: 'recover' as const, nics: [{ ...nicOf(1), ips: ['10.9.0.2'] }] };
 
@@ -195,10 +196,10 @@ describe('a report with a disputed address', () => {
   });
 
   const HOOK_BODY = hookBody({ vm_id: 'former', host: 'plain', mac: '', networks: 'lan' });
-  const CNI_BODY = JSON.stringify({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } });
+  const CNI_BODY = cniBody({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } });
   for (const [caller, path, type, body] of [
     ['the generic hook', '/api/v1/hook/start', 'application/x-www-form-urlencoded', HOOK_BODY],
-    ['CNI', '/cni/v1/ADD', 'application/json', CNI_BODY],
+    ['CNI', '/cni/v2/ADD', 'text/plain', CNI_BODY],
   ] as const) {
     it(`${caller} starts no guest with a recorded address that a host claims for another guest`, async (t) => {
       const { admin, url, register, restore } = await startSite(t);

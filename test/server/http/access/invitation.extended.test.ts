@@ -51,7 +51,7 @@ describe("a new node's secret", () => {
     const routes = [
       ...Object.keys(OPERATIONS_BY_ID).filter((id) => OPERATIONS_BY_ID[id].permission !== 'public'),
       ...NETBOX,
-      'POST /cni/v1/ADD',
+      'POST /cni/v2/ADD',
       'PUT /ovn/v1/networks/lan/clusters/east',
     ];
     const { secret, claim } = await invite();

@@ -103,7 +103,7 @@ describe('a join secret', () => {
     for (const route of [
       'GET /netbox/api/ipam/prefixes/',
       'POST /netbox/api/ipam/ip-addresses/',
-      'POST /cni/v1/ADD',
+      'POST /cni/v2/ADD',
       'POST /login/token',
     ]) {
       assert.equal(await statusOf(url, route, setup_secret), 403, route);

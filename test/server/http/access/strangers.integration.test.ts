@@ -7,6 +7,7 @@ import { OPERATIONS_BY_ID } from '../../../../src/api/endpoints.ts';
 import { OVN_STATUS_PATH } from '../../../../src/server/integration/ovn/api.ts';
 import { Machine, missingMachine } from '../../../support/programs/machine.ts';
 import { missingNginx, nginxBinary } from '../../../support/programs/nginx.ts';
+import { cniBody } from '../../../support/cni-body.ts';
 
 const ADDRESSES = ['10.7.0.2', '[fd00:7::2]'];
 const STRANGER = 'ip netns exec stranger';
@@ -127,7 +128,10 @@ describe('a server without tokens on a LAN', { skip: missingMachine() || missing
       ['10.7.0.2:9090/metrics', ''],
       ['10.7.0.2:8080/netbox/api/ipam/prefixes/', ''],
       [`10.7.0.2:8080${OVN_STATUS_PATH}`, ''],
-      ['10.7.0.2:8080/cni/v1/STATUS', `--json '{"cniVersion":"1.1.0","name":"lan","ipam":{"type":"ippool"}}'`],
+      [
+        '10.7.0.2:8080/cni/v2/STATUS',
+        `-d '${cniBody({ cniVersion: '1.1.0', name: 'lan', ipam: { type: 'ippool' } })}'`,
+      ],
       ['10.7.0.2:8080/api/v1/ip/allocate', `--json '{"vm_id":"vm-1"}'`],
     ]) {
       assert.match((await machine.run(`${STRANGER} curl -s ${flags} ${url}`)).stdout, /only its own machine/, url);

@@ -7,6 +7,7 @@ import { localCounter } from '../../../../src/server/http/limits/counter.ts';
 import { RateLimits } from '../../../../src/server/http/limits/rate-limits.ts';
 import type { AppOptions } from '../../../support/app.ts';
 import { MAC, nic, startVmSite } from '../../http/vms/site.ts';
+import { cniBody, cniResultOf } from '../../../support/cni-body.ts';
 
 interface Caller {
   readonly id?: string;
@@ -24,11 +25,13 @@ async function start(options: AppOptions = {}) {
     command: string,
     { id = 'c1', host = 'a', machine = '', ifname = 'eth0', args = '', ipam, config }: Caller = {},
   ) => {
-    const { status, body } = await site.api
-      .post(`/cni/v1/${command}`)
+    const { text } = await site.api
+      .post(`/cni/v2/${command}`)
       .set({ 'CNI-Host': host, 'CNI-Machine': machine, 'CNI-ContainerID': id, 'CNI-Ifname': ifname, 'CNI-Args': args })
-      .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan', ...ipam }, ...config });
-    return status === 204 ? 'ok' : body;
+      .send(
+        cniBody({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan', ...ipam }, ...config }),
+      );
+    return text.endsWith('{}') ? 'ok' : cniResultOf(text);
   };
   const add = async (caller?: Caller) => {
     const result = await call('ADD', caller);
@@ -53,6 +56,17 @@ const launcher = (id: string, host: string, mac = MAC, guest = 'web'): Caller =>
 });
 
 describe('the CNI routes', () => {
+  it('the plugin of 1.2.0 gets no address, and is told to be replaced', async () => {
+    const site = await start();
+    const { body } = await site.api
+      .post('/cni/v1/ADD')
+      .set({ 'CNI-Host': 'a', 'CNI-ContainerID': 'c1', 'CNI-Ifname': 'eth0' })
+      .send({ cniVersion: '1.1.0', name: 'vms', ipam: { type: 'ippool', network: 'lan' } })
+      .expect(404);
+    assert.match(body.msg, /replace the plugin/);
+    assert.deepEqual(await site.allocated(), []);
+  });
+
   it("CNI ADD returns an on-link route to a gateway outside the container's prefix, or a warning if cniVersion is too old for such routes", async () => {
     const site = await start();
     await site.patch('/networks/lan', { point_to_point: true });
@@ -276,7 +290,7 @@ describe('the CNI routes', () => {
       closed = once(ctx.res, 'close');
       return next();
     });
-    const request = site.api.post('/cni/v1/GC').set('CNI-Host', 'a');
+    const request = site.api.post('/cni/v2/GC').set('CNI-Host', 'a');
     const collect = site.attachments.collect.bind(site.attachments);
     const collected = new Promise((resolve) => {
       t.mock.method(site.attachments, 'collect', async (...words) => {
@@ -286,7 +300,7 @@ describe('the CNI routes', () => {
       });
     });
     const config = { cniVersion: '1.1.0', name: 'vms', ipam: { network: 'lan' }, 'cni.dev/valid-attachments': [] };
-    await Promise.allSettled([request.send(config), collected]);
+    await Promise.allSettled([request.send(cniBody(config)), collected]);
     assert.deepEqual(await site.allocated(), ['10.1.0.2']);
   });
 
@@ -423,6 +437,7 @@ describe('the CNI routes', () => {
       [{ host: 'localhost' }, 7],
       [{ args: 'IP=10.8.0.1' }, 101],
     ];
+    await site.add({ id: 'other' }); // the first ADD also records its host
     const before = site.feed.position;
     for (const [caller, code] of cases) {
       assert.equal((await site.call('ADD', caller)).code, code, JSON.stringify(caller));
