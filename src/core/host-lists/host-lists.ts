@@ -187,7 +187,7 @@ export class HostLists {
     }
 
     const isWhole = hasAllAddresses(list);
-    if (isWhole) await this.join(scope, source.host);
+    if (isWhole) await this.#join(scope, source.host);
     const notHeard = isWhole ? await this.#visits.hear(list) : undefined;
 
     // 4. Release. That may free addresses that this list has for other VMs.
@@ -219,7 +219,7 @@ export class HostLists {
       const list = await this.#receive(scope, request, 'offer');
       await readList(list, reserve);
       await this.#visits.judgeEntries(list);
-      if (!visit) await this.join(scope, list.source.host);
+      if (!visit) await this.#join(scope, list.source.host);
 
       const lostAt = this.#visits.pendingLossOf(list, visit?.programs);
       if (lostAt !== undefined) await releaseOutdated(list, { lostAt, hasOtherResponse });
@@ -247,8 +247,8 @@ export class HostLists {
     return this.#visits.isOutdated(scope, record);
   }
 
-  /** Records that a user's program, or the hook of 1.2.0, saves the responses of a host. */
-  async join(scope: Scope, host: string): Promise<void> {
+  /** Records that a user's own program saves the responses of a host. */
+  async #join(scope: Scope, host: string): Promise<void> {
     if ((scope.host ?? host) === host) await this.#visits.join(scope, host, ['hook']);
   }
 

@@ -42,7 +42,7 @@ describe('a start of a VM that another host has started', () => {
     await start('hv1').expect(200);
   });
 
-  it('passes after a migration to a host whose hook is that of 1.2.0, and so reports no stop', async () => {
+  it('passes after a migration to a host whose own program reports no stop', async () => {
     const { api, start } = await makeSite();
     await start('hv1').expect(201);
     const requests = [{ vm_id: '100', network: 'default', host: 'hv2', migrating: true }];

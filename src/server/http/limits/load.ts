@@ -160,7 +160,7 @@ function rankOf({ method = '', url = '' }: IncomingMessage): Rank {
   if (path.endsWith('/release')) return RELEASE;
   // After a loss, allocations wait for the offers.
   if (path.startsWith('/api/v1/hook/') || path === '/api/v1/reconcile/offer') return ALLOCATE;
-  // The hook of 1.2.0 allocates in bulk.
+  // A user's own hook may allocate a VM's NICs in bulk.
   return path === '/api/v1/ip/allocate' || path.startsWith('/api/v1/allocations') ? ALLOCATE : OTHER;
 }
 

@@ -57,7 +57,7 @@ export class RateLimits {
     set: (headers: Record<string, string>) => void,
   ): Promise<Scope> {
     const scope = await this.#identified(request, identify, set);
-    // The hook of 1.2.0 sends a small bulk request for each start of a VM, so such a request counts as an allocation.
+    // A user's own hook may send a small bulk request for each start of a VM, so such a request counts as an allocation.
     const isSmallBulk = operation === 'POST /api/v1/allocations/bulk' && hasSmallBody(request.headers);
     const rateClass = isSmallBulk ? 'allocate' : OPERATIONS_BY_ID[operation].rateClass;
     if (rateClass === 'none') return scope;

@@ -14,7 +14,7 @@ interface Request {
 export function agentOf(request: Request, host: string): CallingAgent {
   const version = headerOf(request, 'x-agent-version');
   if (version !== undefined && !/^[!-~]{1,64}$/.test(version)) {
-    throw invalid('X-Agent-Version', 'it must be 1 to 64 ASCII characters without spaces, such as 1.2.0');
+    throw invalid('X-Agent-Version', 'it must be 1 to 64 ASCII characters without spaces, such as 3.0.0');
   }
   const machine = headerOf(request, 'x-machine')?.split(/ +/);
   if (machine && (machine.length > MAX_MARKS || !machine.every((mark) => MACHINE_MARK.test(mark)))) {

@@ -54,6 +54,8 @@ import { withRecoveryNote } from '../views/recovery-note.ts';
 import { type Serializable, Views } from '../views/view.ts';
 import { waitOf } from '../wait.ts';
 
+const OLD_HOOK = "This host's vm-hook.sh is older than ippool 2.0.0: replace it with this release's config/vm-hook.sh";
+
 interface Services extends Pick<UseCases, 'dryAllocations' | 'sightings' | 'strangers'> {
   readonly allocations: Allocations;
   readonly bulk: Bulk;
@@ -176,6 +178,9 @@ export function allocationHandlers(
     },
 
     'POST /api/v1/allocations/bulk': async (ctx, { body: { requests: items, atomic, keep_existing } }) => {
+      // Only the hook of 1.2.0 sends this header. Its host would never join the roster, so nobody would wait for it after a loss.
+      if (ctx.get('X-Hook-Folder') !== '') throw new PoolError('invalid_request', OLD_HOOK);
+
       const key = requestKeyOf(ctx);
       const scope = scopeOf(ctx);
       const keyAt = (index: number) => (key === undefined ? undefined : `${key} /${index}`);
@@ -185,10 +190,6 @@ export function allocationHandlers(
       });
       const isPartlyHosted = items.some((item) => item.host) && items.some((item) => !item.host);
       const requests = isPartlyHosted ? await withSiblings(converted) : converted;
-
-      // The hook of 1.2.0 sends no offer before the first start on its host, and only this header tells it from other programs.
-      const host = items[0]?.host;
-      if (host && ctx.get('X-Hook-Folder') !== '') await services.hostLists.join(scope, host);
 
       const response = new BulkBody(savedView(scope), scope.requestId);
       const sameMacs = new SameMacs(log);

@@ -13,6 +13,13 @@ describe('POST /api/v1/allocations/bulk with atomic', () => {
     assert.deepEqual(countsOf(await bulk(vms(1201), ATOMIC)), [1, 1200, 0]);
   });
 
+  it('a start by the hook of 1.2.0 allocates nothing, and says to replace the script', async () => {
+    const { ask, store } = await start();
+    const response = await ask(vms(1), ATOMIC).set('X-Hook-Folder', '/run/ippool-vm-hook/hv1:7').expect(400);
+    assert.match(response.body.error, /replace it with .*vm-hook\.sh/);
+    assert.equal(store.commits, 0);
+  });
+
   it('an atomic bulk request allocates nothing if one item fails, and names that item', async () => {
     const { ask, give, stats } = await start({ cidr: '10.0.0.0/24' });
     await give({ ...NET, vm_id: 'there', ip: '10.0.0.9' });
