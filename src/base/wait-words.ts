@@ -39,11 +39,11 @@ export const LOSS = 'ippool has lost data, or was restored';
 export const ANONYMOUS_WAIT =
   'ippool may have lost data, and gives out no new address until its hosts have reported. Try again later, or ask an operator';
 
-/** For the moment between a node's report of a loss and the commit that records it. Only an unfinished upgrade makes that last. */
+/** For the moment between a node's report of a loss and the commit that records it. */
 export const UNRECORDED_LOSS = {
   problem:
     "The cluster's database has lost changes. ippool gives out no new address until it has recorded which hosts to wait for",
-  remedy: 'Try again in a minute. If some nodes still run ippool 1.2.0, upgrade them',
+  remedy: 'Try again in a minute',
 } as const;
 
 /** Returns the names of the hosts, sorted. */

@@ -84,10 +84,9 @@ describe("a node's report of a loss", () => {
   });
 
   it('a report keeps holding up new VMs while the log has the format of 1.2.0', async (t) => {
-    const { app, report, allocate, record } = await start(t, { format: 11 });
+    const { report, allocate, record } = await start(t, { format: 11 });
     await report();
     await record();
     await assert.rejects(allocate('new'), { code: 'agents_pending' });
-    assert.match(app.hostWait.report?.remedy ?? '', /upgrade/);
   });
 });

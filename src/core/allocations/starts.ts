@@ -10,7 +10,6 @@ import type { Scope } from '../engine/scope/scope.ts';
 import { addressesWithId } from '../engine/scope/vm-identity.ts';
 import type { Attributes } from '../pool/allocation/attributes.ts';
 import { isOnHost } from '../pool/decide/host.ts';
-import { supports } from '../store/formats.ts';
 import type { RequestedAllocation, RequestPart } from './request-types.ts';
 
 /**
@@ -36,7 +35,7 @@ export function admitStart(core: CoreState, part: RequestPart, at: number): Requ
     throw otherHostError(owner.vm_id, stored);
   }
 
-  if (start === 'unmarked' || !supports(core.store, 'roster')) return part;
+  if (start === 'unmarked') return part;
   const running_since = !isElsewhere && isMarked(core, scope, stored) ? stored.running_since : at;
   return { ...part, request: { ...request, attributes: { ...request.attributes, running_since } } };
 }

@@ -26,7 +26,6 @@ import {
   livingAgents,
   surveyAllocations,
 } from '../roster/survey.ts';
-import { supports } from '../store/formats.ts';
 import type { DomainEvent, Reducers } from '../store/reducers.ts';
 import type { HostWait } from './host-wait.ts';
 import type { ListLog } from './list.ts';
@@ -72,16 +71,12 @@ export class HostNotes {
     this.#options = options;
   }
 
-  get #isOn(): boolean {
-    return !this.#options.isVolatile && supports(this.#core.store, 'roster');
-  }
-
   /**
    * Ends the previous run, if there is one. Call it before the first write. Otherwise the writes to an old copy would count for a run that
    * went on in the lost data, and could hide the loss.
    */
   async open(): Promise<void> {
-    if (this.#options.wait.site.roster.currentRun && this.#isOn) await this.#beginRun();
+    if (this.#options.wait.site.roster.currentRun && !this.#options.isVolatile) await this.#beginRun();
   }
 
   async #beginRun(): Promise<void> {
@@ -100,7 +95,7 @@ export class HostNotes {
    * @throws PoolError `store_unavailable`
    */
   async tryToBeginRun(): Promise<void> {
-    if (!this.#hasBegun && this.#isOn) await this.#core.changes.optionally(() => this.#beginRun());
+    if (!this.#hasBegun && !this.#options.isVolatile) await this.#core.changes.optionally(() => this.#beginRun());
   }
 
   /** Returns the note that a host should keep from now on. */
@@ -117,12 +112,13 @@ export class HostNotes {
 
   /** Whether a note proves a loss that is not fully recorded yet. */
   showsLoss(scope: Scope, note: HostNote): boolean {
-    return this.#isOn && provesLoss(this.#options.wait.site.roster, note, realmOf(scope)) && this.#isNews(scope, note);
+    if (this.#options.isVolatile) return false;
+    return provesLoss(this.#options.wait.site.roster, note, realmOf(scope)) && this.#isNews(scope, note);
   }
 
   /** Begins or extends a wait if the notes prove a loss. A healthy site's notes cost no I/O. @throws PoolError as the store */
   async judge(scope: Scope, host: string, notes: Iterable<HostNote>): Promise<void> {
-    if (!this.#isOn) return;
+    if (this.#options.isVolatile) return;
 
     const realm = realmOf(scope);
     const { roster } = this.#options.wait.site;

@@ -20,7 +20,6 @@ import {
 import { NO_ORIGIN, reporterEvent } from '../roster/loss.ts';
 import { parseNote } from '../roster/note.ts';
 import { holdsAddresses, coversReporter } from '../roster/survey.ts';
-import { supports } from '../store/formats.ts';
 import { staleAdvice } from './advice.ts';
 import type { ListFact } from './facts.ts';
 import type { HostNotes } from './host-notes.ts';
@@ -129,9 +128,7 @@ export class HostVisits {
     programs: readonly GuestProgram[],
     { hasStarted }: { readonly hasStarted?: GuestProgram | undefined } = {},
   ): Promise<void> {
-    const { store, changes, now } = this.#core;
-    if (!supports(store, 'roster')) return;
-
+    const { changes, now } = this.#core;
     const decide = (origin: RosterOrigin) =>
       programs.flatMap((program) =>
         this.#decideJoin(scope, keyOf(scope, host, program), program === hasStarted, origin),

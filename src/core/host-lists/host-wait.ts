@@ -27,7 +27,6 @@ import {
 import { reporterEvent } from '../roster/loss.ts';
 import { tenantOfRealm } from '../roster/realm.ts';
 import type { KnownAgents, RosterSite } from '../roster/survey.ts';
-import { supports } from '../store/formats.ts';
 import type { DomainEvent } from '../store/reducers.ts';
 
 /** The agents that have yet to register their VMs. They are part of the same wait, but have their own state. */
@@ -207,7 +206,6 @@ export class HostWait {
       ended = host !== undefined && hosts?.length === 0 ? undefined : hosts;
       if (!ended) return [];
 
-      this.#requireFormat('The wait cannot be ended by hand');
       return [...this.#agents.decideResume(ended, origin), ...this.#decideResume(host, origin)];
     });
     return ended;
@@ -223,11 +221,8 @@ export class HostWait {
 
   /** Forgets a host, so that it is never awaited. Its own next call brings it back. The caller must see the whole site. */
   async retire(scope: Scope, name: string): Promise<void> {
-    await this.#state.changes.run(scope, (origin) => {
-      this.#requireFormat('A host without an agent cannot be retired');
-      // A host stays retired while only tenants or plain requests use it, so a repetition must cover what it has started since.
-      return [{ type: 'host_retired', name, ...origin }];
-    });
+    // A host stays retired while only tenants or plain requests use it, so a repetition must cover what it has started since.
+    await this.#state.changes.run(scope, (origin) => [{ type: 'host_retired', name, ...origin }]);
   }
 
   /** Records that the hosts of `--wait-for` have been heard, so that a name which is added later begins no wait. */
@@ -261,12 +256,6 @@ export class HostWait {
     const { roster } = this.site;
     const realms = new Set([SITE_REALM, ...roster.allOfHost(host).map(({ realm }) => realm)]);
     return [...realms].reduce((sum, realm) => sum + roster.generationOf(realm), 0);
-  }
-
-  #requireFormat(refusal: string): void {
-    if (supports(this.#state.store, 'roster')) return;
-    const text = `${refusal} while the cluster has a node of an earlier release: upgrade all nodes, and wait a minute`;
-    throw new PoolError('store_unavailable', text);
   }
 
   /** Returns what a network waits for, or without one, what any network does. */

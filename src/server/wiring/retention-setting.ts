@@ -8,12 +8,11 @@ import { defaultOf } from '../../config/setting-values.ts';
 import type { SerialChanges } from '../../core/engine/commit/serial-changes.ts';
 import type { RetentionSet } from '../../core/installation/events.ts';
 import type { InstallationState } from '../../core/installation/state.ts';
-import { supports } from '../../core/store/formats.ts';
 import type { History } from '../../core/store/history.ts';
 import type { ReadOnlyStore } from '../../core/store/store.ts';
 
 interface SettleParts {
-  readonly store: Pick<ReadOnlyStore, 'history' | 'sharedFormat'>;
+  readonly store: Pick<ReadOnlyStore, 'history'>;
   readonly cases: { readonly changes: Pick<SerialChanges, 'run'> };
   readonly log: Pick<Logger, 'info' | 'warn'>;
   /** Milliseconds since 1970. */
@@ -51,8 +50,8 @@ export class RetentionSetting {
 
   /** Stores the period if that is due. Call it at the start, and then regularly. It logs a failure, and tries again later. */
   async settle(parts: SettleParts): Promise<void> {
-    const { store, log, time } = parts;
-    if (!this.#mayDelete || time() < this.#dueAt || !supports(store, 'roster')) return;
+    const { log, time } = parts;
+    if (!this.#mayDelete || time() < this.#dueAt) return;
 
     this.#dueAt = time() + RETRY_MS;
     try {

@@ -41,7 +41,7 @@ export async function assertSameAnswersAfterRestore({ at, answers }: Recorded, d
 async function assertContinues(url: string, answers: Answers): Promise<void> {
   await assertAnswers(url, answers);
   await assertAllocates(url, answers);
-  await assertStoresLifetime(url);
+  await assertGivesNote(url);
   if (networkNamesIn(answers).includes('hooked')) await assertRoster(url);
 }
 
@@ -56,10 +56,9 @@ async function assertRoster(url: string): Promise<void> {
   assert.deepEqual((await call(url, 'GET', '/hosts/hv4')).body.problem_details, [{ kind: 'vm', vm_id: 'served' }]);
 }
 
-/** The allocation of vm-run.sh needs the format of 0.4.0, to which a cluster must have raised an older log before it became ready. */
-async function assertStoresLifetime(url: string): Promise<void> {
-  const { status, body } = await call(url, 'POST', '/ip/allocate', { network: 'web', vm_id: 'micro', lifetime: 'run' });
-  assert.deepEqual([status, body.lifetime], [201, 'run'], JSON.stringify(body));
+/** A hook's note needs the format of 2.0.0, to which a cluster must have raised an older log before it became ready. */
+async function assertGivesNote(url: string): Promise<void> {
+  assert.match(await startWithHook(url, 'hv9', 'new', 'web'), /^ippool ok\n[^]*^note /m);
 }
 
 async function assertAnswers(url: string, answers: Answers): Promise<void> {

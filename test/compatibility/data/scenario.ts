@@ -156,9 +156,9 @@ export async function fill(url: string): Promise<void> {
   await must('PUT', '/hosts/hv4', { bindings: [{ networks: ['shared'] }], settings, ...problem, defined: ['served'] });
 }
 
-/** Returns the answer to a start by vm-hook.sh in the network `hooked`. */
-export async function startWithHook(url: string, host: string, vm_id: string): Promise<string> {
-  const body = hookBody({ host, vm_id, mac: '', networks: 'hooked' });
+/** Returns the answer to a start by vm-hook.sh. */
+export async function startWithHook(url: string, host: string, vm_id: string, networks = 'hooked'): Promise<string> {
+  const body = hookBody({ host, vm_id, mac: '', networks });
   return (await fetch(`${url}/api/v1/hook/start`, { method: 'POST', body })).text();
 }
 

@@ -6,8 +6,6 @@ import { parseCidr } from '../../../src/base/net/cidr.ts';
 import { DAY_MS } from '../../../src/base/time-units.ts';
 import { SITE_REALM } from '../../../src/core/roster/events.ts';
 import { decideLoss } from '../../../src/core/roster/loss.ts';
-import { MemoryStore } from '../../../src/core/store/memory.ts';
-import { createTestApp } from '../../support/app.ts';
 import { ADMIN, RosterSite } from './site.ts';
 
 const PENDING = 'agents_pending';
@@ -347,12 +345,5 @@ describe('a healthy site', () => {
     const volatile = await RosterSite.open({ isVolatile: true });
     assert.equal(await volatile.call('hv1', 'new', { note: site.notes.get('hv1') }), undefined);
     assert.equal(volatile.notes.size, 0);
-  });
-
-  it('a cluster with a node of 1.2.0 records no host and gives no note, and the start succeeds', async () => {
-    const site = await RosterSite.open();
-    site.app = await createTestApp({ store: Object.assign(new MemoryStore(), { sharedFormat: 11 }) });
-    assert.equal(await site.call('hv1', 'new'), undefined);
-    assert.deepEqual([site.notes.size, site.app.hostWait.reporters(ADMIN)], [0, []]);
   });
 });

@@ -69,7 +69,6 @@ function cluster() {
   const installation = new InstallationState();
   const site = { day: 0, isFull: false };
   const store = {
-    sharedFormat: 12,
     history: { after: () => [{ events: [{ type: 'network_added', at: 0 }] }] },
   };
   const run = async (_scope, decide) => {
@@ -107,13 +106,9 @@ describe('the moment at which the retention is stored', () => {
     assert.deepEqual([await first(500), await second(500), await third(500), await first(501)], [30, 3650, 3650, 3650]);
   });
 
-  it('the flag applies on a full disk and during a rolling upgrade, and is stored afterwards', async () => {
-    const { installation, site, store, node } = cluster();
+  it('the flag applies on a full disk, and is stored afterwards', async () => {
+    const { installation, site, node } = cluster();
     const daysOn = node(30);
-    store.sharedFormat = 11;
-    assert.deepEqual([await daysOn(1), installation.retention], [30, undefined]);
-
-    store.sharedFormat = 12;
     site.isFull = true;
     assert.deepEqual([await daysOn(2), installation.retention], [30, undefined]);
 

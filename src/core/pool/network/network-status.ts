@@ -7,7 +7,7 @@ export const NETWORK_STATUSES = ['planned', 'active', 'reserved', 'blocked', 'de
  */
 export type NetworkStatus = (typeof NETWORK_STATUSES)[number];
 
-/** A status as it is stored in settings and events. 1.2.0 reads and writes this form too, so only a new format could change it. */
+/** A status as it is stored in settings and events. Only a new format could change it. */
 export interface Lifecycle {
   /** Set for every status except `active`. */
   readonly drain?: true;

@@ -10,9 +10,9 @@ export const FORMAT: number = NEWEST.log;
 
 /**
  * The oldest format in which this version writes. It reads every older one, but raises the log before its first commit, so that no use
- * case has to work without the fields of this format.
+ * case has to work without the fields of this format. It is that of the previous release, whose nodes refuse any newer one.
  */
-export const OLDEST_WRITTEN: number = FORMATS.subnets.log;
+export const OLDEST_WRITTEN: number = FORMATS.roster.log;
 
 /** Returns the value of the document that begins a segment. @param word the fence word of the process that writes it */
 export function segmentText(word: string, format: number): string {

@@ -270,8 +270,8 @@ function factsIn({ value }: Document): Facts {
 }
 
 function olderNodeError(node: string): PoolError {
-  const why = `Node ${node} runs a release before 0.4.0, which cannot share a cluster with this one`;
-  return new PoolError('data_mismatch', `${why}. Stop all nodes of that release, or first upgrade them to 1.2.0`, {
+  const why = `Node ${node} runs a release before 2.0.0, which cannot share a cluster with this one`;
+  return new PoolError('data_mismatch', `${why}. Stop all nodes of that release, or first upgrade them to 2.0.0`, {
     node,
   });
 }

@@ -277,7 +277,7 @@ export class LogStore implements ReplicatedStore {
     });
   }
 
-  /** Brings a log from before 0.4.0 to a format in which this version writes. */
+  /** Brings an older log to a format in which this version writes. */
   async #raiseFormat(): Promise<void> {
     while (this.#state === 'open' && this.#replica.format < this.#oldestFormat) {
       await this.#compactor.beginNextSegment();

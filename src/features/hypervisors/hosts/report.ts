@@ -21,7 +21,6 @@ import { type CallingAgent, refusedMachineOf } from './identity.ts';
 import { isAwaitedNewcomer } from './noted-agents.ts';
 import { STORE_MS } from './status.ts';
 import { placedOn } from '../../../core/pool/decide/host.ts';
-import { supports } from '../../../core/store/formats.ts';
 import type { HostOptions } from './options.ts';
 
 /** What an agent says about its host, every 30 s and after each change. */
@@ -135,15 +134,13 @@ export function decideReport(
 
   const isElsewhere = (vmId: string) =>
     pool.ofGuest(vmId).some(({ allocation }) => placedOn(allocation.attributes).some((host) => host !== name));
-  // While a cluster has a node of 1.2.0, it stores only the fields that this release knows.
-  const hasNewFields = supports(options.store, 'roster');
-  const defined = hasNewFields ? (report.defined ?? before?.defined ?? []).filter(isElsewhere) : [];
-  const guests = hasNewFields ? report.inventory : report.inventory?.map(({ problem_kind, ...guest }) => guest);
+  const defined = (report.defined ?? before?.defined ?? []).filter(isElsewhere);
   const byText = new Map([...unresolved, ...hostProblemsOf(report)].map((problem) => [problem.text, problem]));
   const { problems, problem_details } = problemListsOf([...byText.values()]);
 
   const peers = report.peers?.length === 0 ? known?.report.peers : report.peers;
-  const inventory = JSON.stringify(guests) === JSON.stringify(before?.inventory) ? undefined : guests;
+  const inventory =
+    JSON.stringify(report.inventory) === JSON.stringify(before?.inventory) ? undefined : report.inventory;
   const filter = report.filter?.filter((finding) => isCredible(finding, pool, name, networks));
   const connection = report.connection ?? known?.report.connection;
 
@@ -156,7 +153,7 @@ export function decideReport(
     ...(subnets.length > 0 && { subnets }),
     ...(addresses.length > 0 && { addresses }),
     problems,
-    ...(problem_details && hasNewFields && { problem_details }),
+    ...(problem_details && { problem_details }),
     ...recovery,
     ...(version !== undefined && { version }),
     ...(machine && { machine }),

@@ -8,12 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { claimedMemberOf, PeerAdmission } from '../../../../src/features/cluster/etcd-member/gate/admission.ts';
-import {
-  CONFIRM_PATH,
-  GATE_HEADER,
-  headersFor,
-  isOwnProof,
-} from '../../../../src/features/cluster/etcd-member/gate/proof.ts';
+import { CONFIRM_PATH, headersFor, isOwnProof } from '../../../../src/features/cluster/etcd-member/gate/proof.ts';
 import { getFromPeer, peersIn } from '../../../../src/features/cluster/etcd-member/peer-port.ts';
 import { etcdBinary, missingEtcd } from '../../../support/programs/etcd-binary.ts';
 import { freePorts } from '../../../support/programs/etcd.ts';
@@ -32,7 +27,7 @@ it(
     const members = [leader, own].map(({ host }, index) => ({ id: index + 1, peerURLs: [`http://${host}`] }));
     const server = createServer((request, response) => {
       const { host, proof } = claimedMemberOf(request);
-      response.setHeader('x-etcd-cluster-id', '1').setHeader(GATE_HEADER, '1');
+      response.setHeader('x-etcd-cluster-id', '1');
       if (request.url === '/members') response.end(JSON.stringify(members));
       else if (request.url === '/version') response.end('{"etcdserver":"3.4.0","etcdcluster":"3.4.0"}');
       else response.writeHead(request.url === CONFIRM_PATH && isOwnProof(leader, host, proof) ? 204 : 401).end();
@@ -89,7 +84,7 @@ it('a member that was added with a mistyped address does not keep the others out
   // This server is both the node's own etcd and the other member's gate.
   const server = createServer((request, response) => {
     if (request.url === CONFIRM_PATH) response.writeHead(204).end();
-    else response.setHeader(GATE_HEADER, '1').end(JSON.stringify(members));
+    else response.end(JSON.stringify(members));
   });
   await once(server.listen(port, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
@@ -97,4 +92,16 @@ it('a member that was added with a mistyped address does not keep the others out
   const admission = new PeerAdmission(own, [], () => undefined);
   const request = { headers: headersFor(other, own.host), socket: {} } as IncomingMessage;
   await eventually(async () => assert.equal(await admission.admits(request, `http://127.0.0.1:${port}`), true));
+});
+
+it('a member without a gate, as one of 1.2.0, opens the port to nobody', async (t) => {
+  const [port] = await freePorts(1);
+  const own = { host: 'own.invalid:5001', key: 'own key' };
+  const members = [`0.0.0.0:${port}`, own.host].map((host) => ({ peerURLs: [`http://${host}`] }));
+  const server = createServer((_, response) => response.end(JSON.stringify(members)));
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+
+  const request = { headers: {}, socket: {} } as IncomingMessage;
+  assert.equal(await new PeerAdmission(own, [], () => undefined).admits(request, `http://127.0.0.1:${port}`), false);
 });

@@ -2,7 +2,6 @@ import type { IncomingMessage } from 'node:http';
 import { getFromPeer, type Peer, peersIn } from '../peer-port.ts';
 import {
   CONFIRM_PATH,
-  GATE_HEADER,
   headersFor,
   hostOf,
   type GateIdentity,
@@ -10,12 +9,6 @@ import {
   isSameProof,
   MEMBER_HEADER,
 } from './proof.ts';
-
-/** What another member says about the cluster. */
-interface Report {
-  readonly members: readonly string[];
-  readonly hasGate: boolean;
-}
 
 /** How long a report is used, so that strangers cannot make us flood the other members. */
 const REPORT_MS = 1000;
@@ -28,7 +21,7 @@ export class PeerAdmission {
   readonly #unconfirmed: (member: string) => void;
   /** The proof that each member has last confirmed. */
   readonly #proofs = new Map<string, string>();
-  readonly #reports = new Map<string, Promise<Report>>();
+  readonly #reports = new Map<string, Promise<string[]>>();
 
   /**
    * @param initialMembers the hosts of the members in the cluster file
@@ -56,10 +49,7 @@ export class PeerAdmission {
     // A member with a loopback address has no gate, and so no proof.
     const { remoteAddress, localAddress } = request.socket;
     const isLocal = remoteAddress !== undefined && remoteAddress === localAddress;
-    if (isLocal && members.some((member) => LOOPBACK.test(member))) return true;
-
-    // A member of 1.2.0 has no gate either. While it runs, its own port admits everybody, so a refusal here would protect nothing.
-    return this.#anyReport(others, (report) => !report.hasGate && report.members.includes(host));
+    return isLocal && members.some((member) => LOOPBACK.test(member));
   }
 
   /** An added member that restarts before it has caught up lists too few members, or none, and must still accept its leader. */
@@ -70,7 +60,14 @@ export class PeerAdmission {
 
   /** The others are asked too, because a member that has missed an addition must still accept the new member as its leader. */
   async #isMember(sender: string, others: readonly string[]): Promise<boolean> {
-    return others.includes(sender) || this.#anyReport(others, ({ members }) => members.includes(sender));
+    if (others.includes(sender)) return true;
+
+    // One report is enough, so members that are down delay nothing.
+    const confirmations = others.map(async (member) => {
+      if (!(await this.#reportOf(member)).includes(sender)) throw new Error('not listed');
+      return true;
+    });
+    return Promise.any(confirmations).catch(() => false);
   }
 
   /** Asks the gate at a member's address whether the proof is its own. */
@@ -87,16 +84,8 @@ export class PeerAdmission {
     return true;
   }
 
-  /** Resolves as soon as one report passes the test, without waiting for members that are down. */
-  #anyReport(members: readonly string[], test: (report: Report) => boolean): Promise<boolean> {
-    const passes = members.map(async (member) => {
-      if (!test(await this.#reportOf(member))) throw new Error('no match');
-      return true;
-    });
-    return Promise.any(passes).catch(() => false);
-  }
-
-  #reportOf(member: string): Promise<Report> {
+  /** Returns the members that another member lists. */
+  #reportOf(member: string): Promise<string[]> {
     const known = this.#reports.get(member);
     if (known) return known;
 
@@ -107,9 +96,9 @@ export class PeerAdmission {
     return report;
   }
 
-  async #ask(member: string): Promise<Report> {
+  async #ask(member: string): Promise<string[]> {
     const response = await getFromPeer(`http://${member}/members`, { headers: headersFor(this.#own, member) });
-    return { members: hostsOf(await peersIn(response)), hasGate: GATE_HEADER in response.headers };
+    return hostsOf(await peersIn(response));
   }
 }
 

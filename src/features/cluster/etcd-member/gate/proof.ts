@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 
 /** The header with which a request names a member and a proof: `HOST:PORT PROOF`. */
 export const MEMBER_HEADER = 'ippool-member';
-/** The header that marks a response which has passed a gate. */
+/** Marks a response that has passed a gate. A member of 2.0.0 admits everybody while another member's responses lack it. */
 export const GATE_HEADER = 'ippool-gate';
 /** Where a gate says whether a proof is its own. The header names the member that has received the proof. */
 export const CONFIRM_PATH = '/ippool/confirm';

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { PoolError } from '../../../../../src/base/errors.ts';
+import { FORMATS } from '../../../../../src/core/store/formats.ts';
 import { FORMAT, OLDEST_WRITTEN, segmentFormatOf } from '../../../../../src/features/cluster/log/format.ts';
 import type { LogStoreOptions } from '../../../../../src/features/cluster/log/options.ts';
 import { noted, NoteReducer } from '../../../../core/store/note-reducer.ts';
@@ -15,10 +16,10 @@ const next: Partial<LogStoreOptions> = {
   formatOfEvent: ({ type }) => (type.startsWith('note_') ? FORMAT + 1 : 1),
 };
 
-const ancient: Partial<LogStoreOptions> = { format: OLDEST_WRITTEN - 1 };
+const ancient: Partial<LogStoreOptions> = { format: FORMATS.subnets.log };
 
 describe('formats', () => {
-  it('a node refuses to start beside a running node from before 0.4.0, which keeps serving', async () => {
+  it('a node refuses to start beside a running node from before 2.0.0, which keeps serving', async () => {
     const cluster = new Cluster(4);
     const { time } = cluster;
     await time.run(async () => {
@@ -31,7 +32,7 @@ describe('formats', () => {
     });
   });
 
-  it('nodes wait for the registration of a killed node from before 0.4.0 to expire, and raise the format before they are ready', async () => {
+  it('nodes wait for the registration of a killed node from before 2.0.0 to expire, and raise the format before they are ready', async () => {
     const cluster = new Cluster(5);
     const { time } = cluster;
     await time.run(async () => {
@@ -41,7 +42,7 @@ describe('formats', () => {
       const nodes = [cluster.start('n2'), cluster.start('n3')];
       await time.pass(() => nodes.every(({ isOpen, isKilled }) => isOpen || isKilled));
       assert.deepEqual(cluster.ends, []);
-      // Not the newest format, because a node of 1.2.0 may still join.
+      // Not the newest format, because a node of the previous release may still join.
       assert.deepEqual(
         nodes.map(({ store }) => store.sharedFormat),
         [OLDEST_WRITTEN, OLDEST_WRITTEN],
