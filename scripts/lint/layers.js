@@ -63,6 +63,7 @@ export const ORDER = {
   'features/clouds/': ['drift/', 'provider/', 'service/'],
   'server/': [
     'policies.ts',
+    'obstacles.ts',
     'use-cases.ts',
     'event-view.ts',
     'webhooks/',

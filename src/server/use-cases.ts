@@ -57,8 +57,6 @@ import { Transactions, type TransactionsOptions } from '../core/engine/commit/tr
 import { THRESHOLDS, type Thresholds } from '../core/engine/thresholds.ts';
 import { Policies, type PoliciesOptions } from './policies.ts';
 import type { LocalDhcp } from '../features/hypervisors/holds/dhcp-servers.ts';
-import { avoidingDisputes, refuseDisputedRepetition } from '../features/hypervisors/holds/disputed-addresses.ts';
-import { avoidingStatic } from '../features/hypervisors/holds/static-addresses.ts';
 import { GrowthGuard } from '../features/hypervisors/holds/growth-guard.ts';
 import { Gate, type GateOptions } from '../core/engine/commit/gate.ts';
 import { Quotas } from '../core/engine/limits/quotas.ts';
@@ -73,9 +71,6 @@ import { HostVisits } from '../core/host-lists/host-visits.ts';
 import { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListLog } from '../core/host-lists/list.ts';
 import { ListMemory } from '../core/host-lists/memory.ts';
-import type { SiteDevices } from '../core/pool/network/strangers.ts';
-import type { LocatedAllocation } from '../core/pool/allocation/located-allocation.ts';
-import { avoidingListed } from '../core/host-lists/withheld.ts';
 import { Roster } from '../core/roster/roster.ts';
 import { Recommendations } from '../features/ipam/reports/recommendations.ts';
 import { RenumberingJob } from '../features/ipam/planning/renumbering-job.ts';
@@ -112,6 +107,8 @@ import type { HostOptions } from '../features/hypervisors/hosts/options.ts';
 import type { PlanningOptions } from '../features/ipam/planning/options.ts';
 import { OwnerChanges } from '../features/hypervisors/sightings/owner-changes.ts';
 import { Rooms } from '../core/engine/limits/rooms.ts';
+import type { Obstacles } from '../core/pool/network/obstacles.ts';
+import { obstaclesOf, type SiteDevices } from './obstacles.ts';
 
 export { RuleSwitches } from '../features/checks/switches.ts';
 
@@ -124,6 +121,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
     'adopt' | 'update' | 'updateNic' | 'updateSelected' | 'renew' | 'releaseSelected'
   >;
   readonly bulk: Bulk;
+  readonly obstacles: Obstacles;
   readonly guestWarnings: GuestWarnings;
   readonly vms: VmAddresses;
   readonly networks: Networks;
@@ -301,15 +299,18 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     { roster, agents: hosts, awaitedAgents: awaitedAgentsOf(hosts), named: waitFor },
   );
   const listMemory = new ListMemory(now, heapLimit);
-  const knownToAgents = avoidingStatic(avoidingDisputes(sightingCases.strangers, hosts), hosts);
-  const strangers = Object.assign(avoidingListed(knownToAgents, listMemory, hostWait), {
-    site: options.siteDevices,
-    refuseRepetition: (located: LocatedAllocation) => refuseDisputedRepetition(hosts, located),
+  const { observedObstacles } = sightingCases;
+  const obstacles = obstaclesOf({
+    hosts,
+    hostWait,
+    listMemory,
+    observed: observedObstacles,
+    siteDevices: options.siteDevices,
   });
   const rooms = new Rooms({
     transactions,
     quotas: state.quotas,
-    strangers,
+    obstacles,
     isInDemand: ({ id, settings }) => [id, settings.name].includes(DEFAULT_NETWORK_ID) || hosts.isServed(id),
   });
   const core: Core = {
@@ -317,7 +318,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     transactions,
     changes,
     checks: policies,
-    strangers,
+    obstacles,
     rooms,
     now,
     batch,
@@ -400,6 +401,7 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   return {
     ...cloudCases,
     ...sightingCases,
+    obstacles,
     ...vmCases,
     ...hostCases,
     allocations,

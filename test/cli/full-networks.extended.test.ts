@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { networkAttention } from '../../src/client/network-attention.ts';
 import { roomIn } from '../../src/core/pool/decide/choice/room.ts';
+import { NetworkObstacles } from '../../src/core/pool/network/obstacles.ts';
 import { macOf, startSite } from '../features/hypervisors/hosts/site.ts';
 import { ippool } from './in-process.ts';
 import { finish } from '../../src/base/collections/steps.ts';
@@ -208,13 +209,13 @@ describe('a full network', () => {
   it('the search for room can pause after each address that it checks for a device', async (t) => {
     const { app, id, lease } = await start(t);
     await lease(ALL);
-    const findWithheld = t.mock.method(app.strangers, 'findWithheld');
-    const { pool: space, strangers } = app;
-    const candidatesIn = finish(strangers.candidates());
-    const steps = roomIn(space.network(id), { space, strangers, candidatesIn, isInDemand: () => false });
-    for (let isDone = false; !isDone; findWithheld.mock.resetCalls()) {
+    const withholding = t.mock.method(NetworkObstacles.prototype, 'withholding');
+    const { pool: space, obstacles } = app;
+    const candidatesIn = finish(obstacles.candidates());
+    const steps = roomIn(space.network(id), { space, obstacles, candidatesIn, isInDemand: () => false });
+    for (let isDone = false; !isDone; withholding.mock.resetCalls()) {
       isDone = steps.next().done ?? false;
-      assert.ok(findWithheld.mock.callCount() <= 1, `${findWithheld.mock.callCount()} addresses in one step`);
+      assert.ok(withholding.mock.callCount() <= 1, `${withholding.mock.callCount()} addresses in one step`);
     }
   });
 
@@ -328,7 +329,7 @@ describe('ippool list --free', () => {
     await lease(['10.1.0.7']);
     await pin(['10.1.0.9', '10.1.0.10']);
     assert.deepEqual(await free(), ['10.1.0.1-10.1.0.6', '10.1.0.8', '10.1.0.11-10.1.0.14']);
-    assert.match((await run('list --free -n vms', 100)).stderr, /Unknown device; Pinned/);
+    assert.match((await run('list --free -n vms', 100)).stderr, /Used by an unknown device; Pinned/);
   });
 
   it('list --free finds a device in an IPv6 network without visiting every address', async (t) => {

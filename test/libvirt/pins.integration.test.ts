@@ -58,7 +58,7 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
   it('"ippool doctor" reports only that libvirt\'s static DHCP entries fill the network, and running setup libvirt again keeps them', async () => {
     assert.match(
       (await brokenLinks(host)).join('\n'),
-      /^Addresses: .* is full: .* static hosts of dnsmasq pin free addresses$/,
+      /^Addresses: .* is full: .* is pinned to a client by a static host of dnsmasq on hv1$/,
     );
     assert.match(await host.run('ippool setup libvirt'), /^Nothing to do\./);
     await host.run(`virsh net-update ippool add ip-dhcp-range "<range start='${ip(2)}' end='${ip(6)}'/>" --config`);

@@ -66,7 +66,7 @@ describe('what agents have seen', () => {
     await client.discovery.push({ provider: 'router', listings: [{ kind: 'address', complete: true, resources }] });
     const { page, problems } = await open(`#/networks/${network}`);
     const { row, rows, press, tab, point, says, countImages } = networkPage(page);
-    assert.match(await row('camera').innerText(), /Unknown device\s+52:54:00:19:00:07\s+Withheld/);
+    assert.match(await row('camera').innerText(), /Used by an unknown device\s+52:54:00:19:00:07\s+Withheld/);
     assert.match(
       await page.locator('.states').innerText(),
       /^\s*10 reserved or excluded\s+6 free\s+1 of them withheld$/,

@@ -144,6 +144,12 @@ export const AllocationRequest = Type.Object(
         'true or false; true accepts an ip in a reservation that names no VM, and requires the permission operate',
       ),
     ),
+    force: Type.Optional(
+      nullable(
+        Type.Boolean(),
+        'true or false; true accepts an ip that a host lists for a running guest, and requires the permission operate',
+      ),
+    ),
     select: Type.Optional(nullable(Select)),
     wait: WaitOfRequest,
     networks: Type.Optional(

@@ -68,6 +68,9 @@ export const ListedAddress = Type.Object({
       ),
     ),
   ),
+  obstacle: Type.Optional(
+    Type.String({ description: 'if this very address is withheld: the reason, as words that follow "it is"' }),
+  ),
   device: Type.Optional(
     Type.Object(DEVICE, { description: 'with devices=true: the unrecorded device that was last seen at this address' }),
   ),

@@ -262,6 +262,11 @@ export const Vm = Type.Object({
   description: Type.Optional(
     Type.String({ description: 'that of the first address that has one and is not floating' }),
   ),
+  disputed_ips: Type.Optional(
+    Type.Array(Type.String(), {
+      description: 'the addresses that a host claims for another guest after a loss of data; only when you get one VM',
+    }),
+  ),
   nics: Type.Array(
     Type.Object({
       name: Type.String({

@@ -1,7 +1,7 @@
 /** The maximum number of warnings of each kind in a response. Warnings are sent as headers, which may take only a few KiB in total. */
 export const WARNING_LIMITS = {
   /** Addresses that another device was using. Warnings of other kinds that the response already has count, too. */
-  strangers: 10,
+  obstacles: 10,
   /** Networks that overlap a special-use range. */
   specialUse: 10,
   /** Addresses and access that are lost when an import replaces a network. */

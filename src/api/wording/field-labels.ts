@@ -1,3 +1,5 @@
+import { capitalize } from '../../base/capitalize.ts';
+
 /** Words that are spelled differently in a label than in an API key. */
 const WORDS: ReadonlyMap<string, string> = new Map([
   ...[
@@ -32,8 +34,7 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 
 /** Converts an API key to a label: `dns_servers` becomes "DNS servers", and `cooldown_seconds` becomes "Cool-down seconds". */
 export function fieldLabelOf(key: string): string {
-  const text = fieldWordsOf(key);
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return capitalize(fieldWordsOf(key));
 }
 
 /** Like {@link fieldLabelOf}, but without capitalizing the first letter, for the middle of a sentence. */

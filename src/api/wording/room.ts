@@ -1,12 +1,11 @@
 // Words the room, which is the number of new VMs that fit, for the server's findings, the terminal, and the console. "Free" and
 // "available" never mean this number: they count the addresses that are neither allocated, cooling, nor reserved.
+import { OBSTACLE_LIMITS } from '../../base/obstacle-kinds.ts';
 
 /** What can limit the number of new VMs, with the words that follow "limited by". */
 export const ROOM_LIMITS = {
   addresses: '',
-  pins: 'pins of dnsmasq',
-  devices: 'unknown devices',
-  static_addresses: 'static addresses',
+  ...OBSTACLE_LIMITS,
   fixed_macs: 'fixed MACs',
   added_range: 'an unfinished resize',
   cooldown: 'the cool-down',

@@ -1,3 +1,4 @@
+import { describeObstacle } from '../../base/obstacle-kinds.ts';
 import type { ApiError } from '../../client/errors.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { inflect, plural } from '../../base/plural.ts';
@@ -84,7 +85,14 @@ const WRITERS: Readonly<Partial<Record<ErrorCode, Writer>>> = {
     command === 'allocation claim' && typeof ip === 'string' && typeof vm_id === 'string'
       ? `${ip} belongs to ${vm_id}: add --force to take it from that VM`
       : undefined,
-  address_reserved: (details, _, hasFlag) => {
+  address_reserved: (details, command, hasFlag) => {
+    const { obstacle: kind, ip, hosts, guest } = details;
+    if (kind === 'running_guest' && typeof ip === 'string' && typeof guest === 'string') {
+      const reason = describeObstacle({ kind, guest, host: (hosts as string[] | undefined)?.[0] });
+      const force = command === 'allocate' ? 'add --force' : 'use ippool allocate with --vm, --ip, and --force';
+      return `${ip} is ${reason}. Choose another address. If that guest no longer uses it, ${force}`;
+    }
+
     const setAside = setAsideOf(details);
     const remedy = hasFlag('set-aside')
       ? 'add --set-aside'

@@ -60,6 +60,7 @@ export const allocate: Command = {
     { name: 'separate', kind: 'switch', help: 'With --count: addresses need not be adjacent' },
     { name: 'ip', kind: 'text', help: 'Allocate exactly this address' },
     SET_ASIDE_FLAG,
+    { name: 'force', kind: 'switch', help: 'With --ip: take an address that a host lists for a running guest' },
     { name: 'claim', kind: 'switch', help: 'With --ip and --vm: take over an allocation that no VM owns' },
     {
       name: 'floating',
@@ -101,7 +102,7 @@ export const allocate: Command = {
   ],
   flagGroups: {
     Placement: ['cidr', 'vrf', 'pool', 'wait'],
-    Owner: ['nic', 'host', 'claim', 'floating', 'idempotency-key'],
+    Owner: ['nic', 'host', 'force', 'claim', 'floating', 'idempotency-key'],
     'Larger blocks': ['separate', 'prefix-length'],
     DNS: ['aliases', 'ptr'],
     Details: ['description', 'tags', 'role', 'purpose', 'environment', 'labels', 'label', 'only'],
@@ -178,6 +179,7 @@ function requestOf(input: Input): AllocationRequest {
   const cidr = input.text('cidr');
   if (input.on('separate') && input.text('count') === undefined) throw flagError('separate', 'needs --count');
   if (input.on('set-aside') && input.text('ip') === undefined) throw flagError('set-aside', 'needs --ip');
+  if (input.on('force') && input.text('ip') === undefined) throw flagError('force', 'needs --ip');
   requireListForOnly(input, allocate.flags);
 
   return defined({
@@ -192,6 +194,7 @@ function requestOf(input: Input): AllocationRequest {
     nic: input.text('nic'),
     host: input.text('host'),
     ip: input.text('ip'),
+    force: input.on('force') ? true : undefined,
     claim: input.on('claim') ? true : undefined,
     floating: input.on('floating') ? true : undefined,
     pool: input.text('pool'),

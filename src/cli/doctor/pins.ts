@@ -1,5 +1,5 @@
 import { plural } from '../../base/plural.ts';
-import { unpinCommand } from '../../core/pool/network/pins.ts';
+import { unpinCommand } from '../../base/obstacle-kinds.ts';
 import {
   type DomainDefinition,
   escape,

@@ -1,3 +1,4 @@
+import { capitalize } from '../../base/capitalize.ts';
 import { METADATA_FIELDS, type MetadataField, type MetadataName } from '../../api/metadata/metadata-fields.ts';
 import { formatMetadata, parseEntryChanges, parseMetadata } from '../../api/metadata/metadata-text.ts';
 import { changeEntries, type EntryChanges } from '../../base/collections/list-change.ts';
@@ -164,5 +165,5 @@ function flagOf(name: string): string {
 }
 
 function capital(name: string): string {
-  return name.charAt(0).toUpperCase() + name.slice(1).replaceAll('_', ' ');
+  return capitalize(name.replaceAll('_', ' '));
 }

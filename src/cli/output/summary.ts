@@ -1,3 +1,4 @@
+import { capitalize } from '../../base/capitalize.ts';
 import type { StateSummary } from '../../server/migration/checksum.ts';
 import { plural } from '../../base/plural.ts';
 import type { Output } from './output.ts';
@@ -13,7 +14,7 @@ export function summaryFactsOf(summary: StateSummary, { stdout }: Output): (read
       'Networks',
       `${networks}, with ${plural(reservations, 'reservation')} and ${plural(remembered, `${released} address`, `${released} addresses`)}`,
     ] as const,
-    ...Object.entries(others).map(([kind, count]) => [titleOf(kind), String(count)] as const),
+    ...Object.entries(others).map(([kind, count]) => [capitalize(kind), String(count)] as const),
   ];
   const allocated = ['Allocations', String(allocations)] as const;
   // Scripts rely on the words and the order of these lines.
@@ -23,5 +24,3 @@ export function summaryFactsOf(summary: StateSummary, { stdout }: Output): (read
   const sums = `${allocationsSum.slice(0, DIGITS)} (allocations), ${othersSum.slice(0, DIGITS)} (everything else)`;
   return [...countsOf('cooling or sticky'), allocated, ['Checksums', sums]];
 }
-
-const titleOf = (kind: string) => `${kind.slice(0, 1).toUpperCase()}${kind.slice(1)}`;

@@ -17,7 +17,7 @@ import type { Forwarding } from './forwarding.ts';
 import { ownerLockKey } from '../engine/commit/inflight.ts';
 import { AllocationIds } from '../pool/allocation/allocation-id.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { requireReservationAccess, type Scope } from '../engine/scope/scope.ts';
+import { requireOverrideAccess, type Scope } from '../engine/scope/scope.ts';
 import { handOverError, namesakeNetworksOf, permittedReport, vmAllocationsOf } from '../engine/scope/host-token.ts';
 import { withVmHost } from '../engine/scope/vm-host.ts';
 import { newAllocationOf } from './new-allocation.ts';
@@ -41,7 +41,8 @@ export function partOf(
   index: number,
   nics?: RequestedNics,
 ): RequestPart {
-  if (request.inReservation) requireReservationAccess(scope);
+  if (request.inReservation) requireOverrideAccess(scope, 'in_reservation');
+  if (request.isForced) requireOverrideAccess(scope, 'force');
   const { network, isForwarded } = forwarding.resolve(scope, request, (each) => allocationFor(each, request, nics));
   const stored = withStoredNic(network, request, nics);
   const { host } = scope;
@@ -91,7 +92,7 @@ export function decidePart(
   refuseOtherHost(core, requested, origin.at);
   const kept = requested.request.keepsExisting ? decideKept(core, requested, origin) : undefined;
   const decision = kept ?? decideAdmitted(core, requested, mac, origin);
-  if (!decision.result.created) core.strangers.refuseRepetition?.(decision.result);
+  if (!decision.result.created) core.obstacles.refuseRecord(decision.result);
   return decision;
 }
 
@@ -132,7 +133,7 @@ export function decideRequest(
   mac: string | undefined,
   origin: Origin,
 ): Decision<AllocationResult> {
-  const { pool, random, strangers } = core;
+  const { pool, random, obstacles } = core;
   const request = scope
     ? withVmHost(core, scope, network, withSiblingHost(core, scope, network, requested), origin.at)
     : requested;
@@ -141,9 +142,9 @@ export function decideRequest(
   const spec = isAuto ? { ...request, attributes: { ...request.attributes, mac } } : request;
   const claimed = claimedBy(network, request);
   if (claimed) return decideClaim(pool, { network, allocation: claimed }, spec, origin);
-  const events = decideAllocate(pool, network, spec, strategy, origin, strangers);
+  const events = decideAllocate(pool, network, spec, strategy, origin, obstacles);
   const [event] = events;
-  if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, network, spec, event) };
+  if (event?.type === 'ip_allocated') return { events, result: newAllocationOf(core, { network, scope }, spec, event) };
   const allocation = network.byOwner(request.owner);
   if (!allocation) throw new PoolError('internal', 'Nothing was decided for an owner without an allocation');
   return confirmingDecisionOf(network, allocation, events);

@@ -1,5 +1,6 @@
 import { spanAt } from '../../base/collections/span.ts';
 import type { Allocation } from '../pool/allocation/allocation.ts';
+import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { type AllocationSpec, needOf } from '../pool/decide/allocate.ts';
 import { addressStateAt, whyUnavailable } from '../pool/decide/choice/address-state.ts';
 import { demandIn, isInRegion, type Need, reservationsOf } from '../pool/decide/choice/need.ts';
@@ -9,21 +10,43 @@ import type { Network } from '../pool/network/network.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { shellWord } from '../../base/shell-quote.ts';
 import type { Core } from '../engine/core.ts';
-import type { AllocationResult } from './request-types.ts';
+import type { Scope } from '../engine/scope/scope.ts';
+import { describeObstacleTo } from '../engine/wording/obstacles.ts';
+import type { AllocationResult, RequestPart } from './request-types.ts';
 
-/** Returns the result of a request that gets a new address. It warns if a user has evidently meant another address for the VM. */
+/** Returns the result of a request that gets a new address. It warns if the address is evidently not the right one for the VM. */
 export function newAllocationOf(
-  { pool, strangers }: Core,
-  network: Network,
+  core: Core,
+  { network, scope }: Pick<RequestPart, 'network' | 'scope'>,
   spec: AllocationSpec,
   event: IpAllocated,
 ): AllocationResult {
-  const allocation = allocationOf(network, event);
-  const result = { network, allocation, created: true };
-  if (spec.ip !== undefined || allocation.vm_id === '') return result;
-  const need = network.reservations.size === 0 ? undefined : needOf(pool, network, spec, strangers, allocation.size);
-  const warning = (need && ofReservation(network, allocation, need)) ?? ofEntryWithoutVm(network, allocation);
+  const result = { network, allocation: allocationOf(network, event), created: true };
+  const warning = spec.ip === undefined ? ofChoice(core, result, spec) : ofDemand(core, result, scope);
   return warning === undefined ? result : { ...result, warnings: [warning] };
+}
+
+/** A demand gets an address that a host lists for another VM if it is forced, or if that VM is not known to run. */
+function ofDemand(
+  { obstacles }: Core,
+  { network, allocation }: LocatedAllocation,
+  scope: Scope | undefined,
+): string | undefined {
+  const { offset: first, last, vm_id, attributes } = allocation;
+  const listed = obstacles.in(network).within({ first, last }, 'running_guest', 'listed_vm');
+  const rival = listed.find((obstacle) => !obstacle.isOf?.({ vm_id, linked_uuid: attributes.linked_uuid }));
+  if (!rival) return undefined;
+  return `${network.ipAt(rival.offset)} is ${describeObstacleTo(scope ?? {}, rival)}. Unless that list is outdated, choose another address`;
+}
+
+function ofChoice(
+  { pool, obstacles }: Core,
+  { network, allocation }: LocatedAllocation,
+  spec: AllocationSpec,
+): string | undefined {
+  if (allocation.vm_id === '') return undefined;
+  const need = network.reservations.size === 0 ? undefined : needOf(pool, network, spec, obstacles, allocation.size);
+  return (need && ofReservation(network, allocation, need)) ?? ofEntryWithoutVm(network, allocation);
 }
 
 function ofReservation(network: Network, allocation: Allocation, need: Need): string | undefined {

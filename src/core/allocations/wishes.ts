@@ -8,6 +8,7 @@ import { findSameMac } from '../pool/decide/mac.ts';
 import type { Core } from '../engine/core.ts';
 import type { Decision } from '../engine/commit/decision.ts';
 import type { AllocationResult, MacVerdict, RequestedAllocation, RequestPart } from './request-types.ts';
+import { describeObstacleTo } from '../engine/wording/obstacles.ts';
 
 /** Decides a request without looking at its `wishes`. It has no side effects, so it may be called several times. */
 type Decide = (part: RequestPart) => Decision<AllocationResult>;
@@ -86,7 +87,7 @@ function whyMacStays(result: AllocationResult, wished: string | undefined): stri
 }
 
 function whyIpWasIgnored(
-  { pool, strangers }: Core,
+  { pool, obstacles }: Core,
   { network, request, scope }: RequestPart,
   { allocation, created }: AllocationResult,
   now: number,
@@ -94,8 +95,9 @@ function whyIpWasIgnored(
   const wish = request.wish === undefined ? undefined : network.offsetOf(request.wish);
   if (wish === undefined || wish === allocation.offset) return undefined;
   if (!created) return `${allocation.vm_id} already has ${network.ipAt(allocation.offset)}`;
-  const reason = whyNotWished(network, wish, needOf(pool, network, request, strangers, 1n), now);
-  if (!(reason instanceof PoolError)) return reason ?? `${network.ipAt(wish)} does not suit the NIC's MAC`;
+  const reason = whyNotWished(network, wish, needOf(pool, network, request, obstacles, 1n), now);
+  if (typeof reason !== 'object') return reason ?? `${network.ipAt(wish)} does not suit the NIC's MAC`;
+  if (!(reason instanceof PoolError)) return `${network.ipAt(wish)} is ${describeObstacleTo(scope ?? {}, reason)}`;
   // The token of a host must not learn about the VMs of other hosts.
   const isConcealed = scope?.host !== undefined && reason.code === 'address_taken';
   if (isConcealed) return `${network.ipAt(wish)} is not free`;

@@ -2,7 +2,7 @@ import type { CoreState } from './state.ts';
 import type { Transactions } from './commit/transactions.ts';
 import type { SerialChanges } from './commit/serial-changes.ts';
 import type { DecisionChecks } from './commit/checks.ts';
-import type { Strangers } from '../pool/network/strangers.ts';
+import type { Obstacles } from '../pool/network/obstacles.ts';
 import type { Rooms } from './limits/rooms.ts';
 
 /** The state, services, and settings that all use cases share. A use case takes the core first, and then whatever else it needs. */
@@ -11,7 +11,7 @@ export interface Core extends CoreState {
   readonly changes: SerialChanges;
   readonly checks: DecisionChecks;
   /** The devices and static addresses at unallocated addresses, which the allocator avoids. They are not part of the stored state. */
-  readonly strangers: Strangers;
+  readonly obstacles: Obstacles;
   readonly rooms: Rooms;
   /** Returns {@link Transactions.now}, in milliseconds since 1970. */
   readonly now: () => number;

@@ -111,6 +111,11 @@ export function statesAddress(fact: ListFact | undefined): boolean {
   return fact?.says === 'runs' || fact?.says === 'has';
 }
 
+/** Whether a fact keeps its address from other VMs; see withheld.ts. */
+export function withholdsAddress({ withheldFor, says, problem, isFloating }: ListFact): boolean {
+  return withheldFor !== undefined || (says === 'runs' && problem?.code === 'address_taken' && !isFloating);
+}
+
 /** Whether the host's previous list has said `runs` too. A single list may have been overtaken by a deletion or a migration. */
 export function isRepeatedFact({ since, source }: ListFact): boolean {
   return since < source.number;

@@ -1,4 +1,5 @@
 // Turns facts into alarms. The response, the log, and `ippool status` all ask `alarmOf`, so they agree.
+import { describeObstacle } from '../../base/obstacle-kinds.ts';
 import type { ErrorCode } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { isLimited, type Scope } from '../engine/scope/scope.ts';
@@ -130,7 +131,8 @@ export function alarmOf(context: ListContext, scope: Scope, fact: ListFact): Lis
 
   // If the other owner has released the address, the conflict is over. But a withheld address is named until it is back.
   if (!problem || (problem.reason ?? fact.withheldFor) === undefined) return undefined;
-  const text = `${source.host} lists VM ${vm_id} with ${ip}, but ippool has not recorded that`;
+  const kind = fact.says === 'runs' ? 'running_guest' : 'listed_vm';
+  const text = `${ip} is ${describeObstacle({ kind, host: source.host, guest: vm_id })}, but ippool has not recorded that`;
   return {
     vm_id,
     ip,

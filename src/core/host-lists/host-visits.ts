@@ -8,7 +8,6 @@ import type { Core } from '../engine/core.ts';
 import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { isSameVm } from '../pool/owner/normalize.ts';
 import {
   type RosterDispute,
   type GuestProgram,
@@ -25,6 +24,7 @@ import type { ListFact } from './facts.ts';
 import type { HostNotes } from './host-notes.ts';
 import type { HostWait } from './host-wait.ts';
 import type { ReceivedList } from './list.ts';
+import { LISTED_KINDS } from './withheld.ts';
 
 /** What a script says about itself and its folder. */
 export interface VisitRequest {
@@ -165,8 +165,9 @@ export class HostVisits {
     if (allocation.allocated_at > (this.#wait.site.roster.lostAt(realmOf(scope)) ?? -Infinity)) return false;
 
     this.#wait.refuseChoice(network, scope);
-    const rival = this.#core.strangers.listedFor?.(network, allocation.offset);
-    return rival !== undefined && !isSameVm(rival, allocation.vm_id);
+    const span = { first: allocation.offset, last: allocation.offset };
+    const listed = this.#core.obstacles.in(network).within(span, ...LISTED_KINDS);
+    return listed.some((obstacle) => !obstacle.isOf?.(allocation));
   }
 
   /** Judges the notes in the entries of a list or an offer. Call it before the repairs. */

@@ -2,7 +2,14 @@ import { HOUR_MS } from '../../base/time-units.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { factKeyOf, type FactSource, isRoutineFact, type ListFact, recordedPlaceOf } from './facts.ts';
+import {
+  factKeyOf,
+  type FactSource,
+  isRoutineFact,
+  type ListFact,
+  recordedPlaceOf,
+  withholdsAddress,
+} from './facts.ts';
 
 /** The share of the heap that the facts may take. */
 const HEAP_SHARE = 0.1;
@@ -75,7 +82,7 @@ export class ListMemory {
 
     for (const old of outdated()) this.#forget(old);
     if (facts.size === 0) return;
-    const withholds = unusual.some((fact) => fact.withheldFor !== undefined);
+    const withholds = unusual.some(withholdsAddress);
     this.#lists.add({ source, facts, unusual, bytes, withholds });
     this.#bytes += bytes;
     if (withholds) this.#version++;
@@ -155,7 +162,7 @@ export class ListMemory {
   /** Returns the facts that withhold their address. Those of dry runs never do. */
   withholding(): ListFact[] {
     const lists = this.#current().filter(({ withholds, source }) => withholds && source.kind !== 'dry run');
-    return lists.flatMap(({ unusual }) => unusual.filter((fact) => fact.withheldFor !== undefined));
+    return lists.flatMap(({ unusual }) => unusual.filter(withholdsAddress));
   }
 
   /** Returns what real lists have said about an allocation at its present place. */

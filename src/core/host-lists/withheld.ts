@@ -1,8 +1,9 @@
 /*
- * A listed address that cannot be recorded yet is withheld from other VMs, as a device's address is, in four cases:
+ * A listed address that cannot be recorded yet is withheld from other VMs in five cases:
  *
  * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
+ * - The guest runs, but another owner has the address, and may release it at any time.
  * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
  * - An offered address is cooling down after another owner's release (repair.ts). This case ends with the cool-down.
  *
@@ -10,91 +11,86 @@
  *
  * These facts last an hour. What a host reports after a loss is also stored in the roster, because it may not call again for months.
  */
-import type { Span } from '../../base/collections/span.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import type { Network } from '../pool/network/network.ts';
-import type { Strangers } from '../pool/network/strangers.ts';
+import { isApplicantsVm, type Obstacle, type ObstacleSource } from '../pool/network/obstacles.ts';
 import type { Roster } from '../roster/roster.ts';
-import { FOR_COOLDOWN, type ListFact } from './facts.ts';
-import type { HostWait } from './host-wait.ts';
+import { FOR_COOLDOWN, type ListFact, withholdsAddress } from './facts.ts';
 import type { ListMemory } from './memory.ts';
 
+/** A VM for which a host has listed an address. */
+interface Listing {
+  readonly vm_id: string;
+  readonly host: string;
+  /** Absent if only the roster has the listing. */
+  readonly fact?: ListFact;
+}
+
 /** By the network's ID, and then by the value of the address. */
-type WithheldIndex = Map<string | undefined, Map<bigint, Withheld>>;
-type Withheld = Pick<ListFact, 'networkId' | 'ip' | 'vm_id' | 'withheldFor'>;
+type ListingIndex = Map<string | undefined, Map<bigint, Listing[]>>;
 
-/** Wraps `strangers` so that the allocator skips the withheld addresses, and chooses none while hosts are awaited. */
-export function avoidingListed(strangers: Strangers, memory: ListMemory, wait: HostWait): Strangers {
-  const { roster } = wait.site;
-  let cached: { version: number; index: WithheldIndex } = { version: 0, index: new Map() };
-  const withheld = () => {
-    const version = memory.version + roster.version;
-    if (version !== cached.version) cached = { version, index: indexOf(memory.withholding(), roster) };
-    return cached.index;
-  };
+export const LISTED_KINDS = ['running_guest', 'listed_vm'] as const;
 
-  const listedFor = ({ id, origin, cooldown }: Network, offset: bigint) => {
-    const fact = withheld()
-      .get(id)
-      ?.get(origin + offset);
-    return fact?.withheldFor === FOR_COOLDOWN && !cooldown.at(offset) ? undefined : fact?.vm_id;
-  };
-  const offsetsIn = (network: Network) => {
-    const {
-      id,
-      origin,
-      assignable: { space },
-    } = network;
-    // The network may have shrunk since the list arrived.
-    return Array.from(withheld().get(id) ?? [], ([value]) => value - origin).filter(
-      (at) => space.first <= at && at <= space.last && listedFor(network, at) !== undefined,
-    );
-  };
-  const findListed = (network: Network, { first, last }: Span) => {
-    if (first === last) return listedFor(network, first) === undefined ? undefined : first;
-    return offsetsIn(network).find((offset) => first <= offset && offset <= last);
-  };
+/** The addresses that hosts have listed for VMs, but that the pool does not record for them. */
+export function listedObstacles(memory: ListMemory, roster: Roster): ObstacleSource {
+  let cached: { version: number; index: ListingIndex } = { version: 0, index: new Map() };
 
   return {
-    get isEmpty() {
-      return strangers.isEmpty && withheld().size === 0 && !wait.isOn;
-    },
+    kinds: LISTED_KINDS,
     get version() {
-      return strangers.version + memory.version + roster.version;
+      return memory.version + roster.version;
     },
-    *candidates() {
-      const others = yield* strangers.candidates();
-      return (network) => [...others(network), ...offsetsIn(network)];
+    in(network) {
+      const version = memory.version + roster.version;
+      if (version !== cached.version) cached = { version, index: indexOf(memory.withholding(), roster) };
+      const listed = cached.index.get(network.id);
+      if (!listed) return undefined;
+
+      const at = (offset: bigint) =>
+        (listed.get(network.origin + offset) ?? []).flatMap((listing) => obstacleOf(network, offset, listing) ?? []);
+      return {
+        within: ({ first, last }) =>
+          first === last
+            ? at(first)
+            : listed
+                .keys()
+                .map((value) => value - network.origin)
+                .filter((offset) => first <= offset && offset <= last)
+                .flatMap(at),
+      };
     },
-    findSuspected: (network, span) => findListed(network, span) ?? strangers.findSuspected(network, span),
-    findWithheld: (network, span, mac) => findListed(network, span) ?? strangers.findWithheld(network, span, mac),
-    hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
-    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
-    hostsIn: (network, span) => strangers.hostsIn?.(network, span) ?? [],
-    pins: strangers.pins,
-    ...(strangers.configured && { configured: strangers.configured }),
-    listedFor,
-    refuseChoice: (network) => wait.refuseChoice(network),
   };
 }
 
-function indexOf(facts: readonly ListFact[], roster: Roster): WithheldIndex {
+function obstacleOf({ cooldown }: Network, offset: bigint, { vm_id, host, fact }: Listing): Obstacle | undefined {
+  const hasEnded = fact && (fact.withheldFor === FOR_COOLDOWN ? !cooldown.at(offset) : !withholdsAddress(fact));
+  if (hasEnded) return undefined;
+
+  // A floating address is meant to leave a running guest.
+  const isRunning = fact?.says === 'runs' && !fact.isFloating && !fact.source.isSuperseded;
+  const kind = isRunning ? 'running_guest' : 'listed_vm';
+  return { kind, offset, host: host || undefined, guest: vm_id, isOf: (applicant) => isApplicantsVm(applicant, vm_id) };
+}
+
+function indexOf(facts: readonly ListFact[], roster: Roster): ListingIndex {
   // If several addresses rest on one allocation, that of a running guest wins, and that of an offer loses.
-  const justified = new Map<string | undefined, ListFact>();
+  const justified = new Map<string, ListFact>();
   for (const fact of facts) {
-    const basis = fact.withheldFor === FOR_COOLDOWN ? fact.key : fact.withheldFor;
+    const basis = fact.withheldFor === undefined || fact.withheldFor === FOR_COOLDOWN ? fact.key : fact.withheldFor;
     const rival = justified.get(basis);
     if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(basis, fact);
   }
 
-  const stored = roster.reporters.flatMap(({ disputed = [] }) =>
-    disputed.map(({ network, ...address }) => ({ ...address, networkId: network })),
-  );
-
-  const index: WithheldIndex = new Map();
-  for (const fact of [...justified.values(), ...stored]) {
-    const ofNetwork = index.getOrInsertComputed(fact.networkId, () => new Map());
-    ofNetwork.set(parseAddress(fact.ip)?.value ?? 0n, fact);
+  const index: ListingIndex = new Map();
+  const add = (networkId: string | undefined, ip: string, listing: Listing) => {
+    const ofNetwork = index.getOrInsertComputed(networkId, () => new Map());
+    ofNetwork.getOrInsert(parseAddress(ip)?.value ?? 0n, []).push(listing);
+  };
+  for (const fact of justified.values()) {
+    add(fact.networkId, fact.ip, { vm_id: fact.vm_id, host: fact.source.host, fact });
+  }
+  for (const { name, disputed = [] } of roster.reporters) {
+    for (const { network, ip, vm_id } of disputed) add(network, ip, { vm_id, host: name });
   }
   return index;
 }

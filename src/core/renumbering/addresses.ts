@@ -12,7 +12,7 @@ import type { AddressSpace } from '../pool/address-space.ts';
 import { spellingsOf, storedOwner } from '../pool/owner/normalize.ts';
 import { strategyNamed } from '../pool/space/strategy.ts';
 import { isInBothCases } from '../../base/uuid.ts';
-import type { Strangers } from '../pool/network/strangers.ts';
+import type { Obstacles } from '../pool/network/obstacles.ts';
 
 /** The progress of an old address: its VM is `waiting` for a new address or has `both`, or the operator must move it (`manual`). */
 export type Stage = 'waiting' | 'both' | 'manual';
@@ -76,7 +76,7 @@ export function decideNewAddress(
   target: Network,
   random: () => number,
   origin: Origin,
-  strangers: Strangers,
+  obstacles: Obstacles,
 ): PoolEvent[] {
   const { attributes, offset, size } = old.allocation;
   const name = old.network.pools?.at(offset)?.settings.name;
@@ -91,7 +91,7 @@ export function decideNewAddress(
     ...(attributes.prefix_length === undefined ? { count: Number(size) } : { prefixLength: attributes.prefix_length }),
   };
   const strategy = strategyNamed(strategyIn(target, spec.pool), random);
-  return [...decideAllocate(pool, target, spec, strategy, origin, strangers), touch(old, origin)];
+  return [...decideAllocate(pool, target, spec, strategy, origin, obstacles), touch(old, origin)];
 }
 
 /** Releases an address if its VM also has an address in the other network. Otherwise, returns no events. */

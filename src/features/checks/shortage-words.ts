@@ -4,10 +4,11 @@ import { subtractSpans } from '../../base/collections/span.ts';
 import { PoolError } from '../../base/errors.ts';
 import { type Cidr, formatCidr } from '../../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { describeObstacle } from '../../base/obstacle-kinds.ts';
 import { assertValidNetwork, refuseUnreachable } from '../../core/pool/decide/network-validation.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../core/pool/network/network-status.ts';
-import { unpinCommand } from '../../core/pool/network/pins.ts';
+import { obstacleRemedyOf } from '../../core/pool/network/obstacles.ts';
 import { isScattered } from '../../core/pool/network/scattered.ts';
 import { blockAt } from '../../core/pool/tree/blocks.ts';
 import { growsIntoOccupied, type PlanSurroundings, type RoomFinder } from '../../core/pool/tree/surroundings.ts';
@@ -74,16 +75,21 @@ function causeOf(
   { room, counts: { used: allocated, capacity } }: AddressShortage,
   { seesSite }: RemedyContext,
 ): [cause?: string, remedy?: CheckRemedy] {
-  const { network, pool, limit, pin, quota } = room;
+  const { network, pool, limit, obstacle, quota } = room;
   const { id, cidrText } = network;
   const name = quota?.name ?? '';
   const update = `ippool network update ${id}`;
   const ofSite = (remedy: string, command: string): CheckRemedy =>
     seesSite ? [remedy, command] : ['Release unused addresses, or ask an operator', `ippool list -n ${id}`];
 
+  if (obstacle) {
+    const remedy = obstacleRemedyOf(network, obstacle);
+    const reason = describeObstacle(seesSite ? obstacle : { kind: obstacle.kind });
+    const cause = `${network.ipAt(obstacle.offset)} is ${reason}`;
+    return remedy ? [cause, ofSite(...remedy)] : [cause];
+  }
+
   switch (limit) {
-    case 'inactive':
-      return [];
     case 'cooldown': {
       const until = firstCooldownEnd(network, pool, ({ offset }) => !network.assignable.unassignableAt(offset));
       const first =
@@ -98,18 +104,6 @@ function causeOf(
         'the free addresses are in pools',
         ['Name a pool in requests, or shrink one', `ippool pool list -n ${id}`],
       ];
-    case 'pins': {
-      const { host, ip } = pin ?? { host: 'each host', ip: 'ADDRESS' };
-      const remedy = `On ${host}, ippool doctor lists the unused ones. Remove each there, as with`;
-      return ['static hosts of dnsmasq pin free addresses', ofSite(remedy, unpinCommand(ip))];
-    }
-    case 'devices':
-      return [
-        'unknown devices use the rest',
-        ofSite('Move those devices to other addresses, or enlarge the network', `ippool drift list -n ${id}`),
-      ];
-    case 'static_addresses':
-      return ['guests have some of them as static addresses'];
     case 'fixed_macs':
       return [
         'the rest have fixed MACs that other NICs use',
@@ -140,6 +134,8 @@ function causeOf(
       return !pool && capacity === 0n
         ? ['all are excluded', ['Exclude fewer', `${update} --exclude RANGES --only`]]
         : [];
+    default:
+      return [];
   }
 }
 

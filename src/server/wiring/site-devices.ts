@@ -2,7 +2,7 @@ import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import type { Address } from '../../base/net/address.ts';
 import { firstHost, sizeOf } from '../../base/net/cidr.ts';
 import type { Network } from '../../core/pool/network/network.ts';
-import type { SiteDevices } from '../../core/pool/network/strangers.ts';
+import type { SiteDevices } from '../obstacles.ts';
 
 /** How long a reading of this machine's addresses is used. It may get another at any time, as when setup adds a bridge. */
 const KEPT_MS = 2000;

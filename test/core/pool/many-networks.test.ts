@@ -8,7 +8,7 @@ import { snapshotOf } from '../../../src/core/pool/snapshot/snapshot.ts';
 import { statsOf } from '../../../src/features/ipam/networks/network-stats.ts';
 import { exportText } from '../../../src/features/ipam/transfer/export-text.ts';
 import { FillLevels } from '../../../src/features/ipam/reports/fill-levels.ts';
-import { roomOf } from './manual/strangers.ts';
+import { obstaclesIn, roomOf } from './manual/obstacles.ts';
 
 const ORIGIN = { at: 1_700_000_000_000, actor: 'test', request_id: 'r' };
 const SETTINGS = { excluded: [], strategy: 'lowest' } as const;
@@ -39,7 +39,7 @@ describe('a pool with many networks', () => {
     assert.equal([...snapshotOf(pool)].length, 21);
     assert.equal(read(sectionsOf(pool)).flat().length, 20);
     new FillLevels(pool, { warn: () => assert.fail() }).start();
-    const { available } = statsOf(pool.network('n8'));
+    const { available } = statsOf(pool.network('n8'), obstaclesIn(pool.network('n8'), []));
     const { lowest } = roomOf(pool, pool.network('n8'));
     assert.deepEqual([available, lowest, pool.network('n8').released], [254n, 1n, undefined]);
     assert.equal(filled.mock.callCount(), 0);

@@ -10,7 +10,7 @@ import { PoolError } from '../../../src/base/errors.ts';
 import type { Origin, Owner, PoolEvent } from '../../../src/core/pool/events/events.ts';
 import { admit } from '../../../src/core/pool/rules/invariants.ts';
 import type { Network } from '../../../src/core/pool/network/network.ts';
-import type { Strangers } from '../../../src/core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../src/core/pool/network/obstacles.ts';
 import { AddressSpace } from '../../../src/core/pool/address-space.ts';
 import { lowest } from '../../../src/core/pool/space/strategy.ts';
 
@@ -27,7 +27,7 @@ export function ownerOf(text: string): Owner {
 export class Setting {
   readonly pool = new AddressSpace();
   now = 1_000_000;
-  strangers: Strangers | undefined;
+  obstacles: Obstacles | undefined;
 
   get origin(): Origin {
     return { at: this.now, actor: 'test', request_id: 'r' };
@@ -54,7 +54,7 @@ export class Setting {
 
   decide(network: Network, owner: string, wish: Partial<AllocationSpec> = {}): PoolEvent[] {
     const spec = { owner: ownerOf(owner), attributes: {}, ...wish };
-    return decideAllocate(this.pool, network, spec, lowest, this.origin, this.strangers);
+    return decideAllocate(this.pool, network, spec, lowest, this.origin, this.obstacles);
   }
 
   /** Allocates, and returns the addresses as a range. */

@@ -22,7 +22,7 @@ describe('a server whose machine has addresses in its network', { skip: missingH
     assert.match(await host.run('ippool stats default --json'), /"first_available": ?"172\.16\.0\.3"/);
     const free = await host.run('ippool list default --free --json');
     assert.deepEqual(free.match(/(?<="range": ?")[^"]+/g), ['172.16.0.3', '172.16.0.5-172.16.0.6']);
-    assert.match(await host.run('ippool address 172.16.0.4 --json'), /the machine that runs ippool has it/);
+    assert.match(await host.run('ippool address 172.16.0.4 --json'), /an address of the machine that runs ippool/);
 
     const given = [await allocate('--vm a'), await allocate('--vm b'), await allocate('--vm c')];
     assert.deepEqual(given, ['172.16.0.3', '172.16.0.5', '172.16.0.6']);

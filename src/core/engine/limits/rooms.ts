@@ -7,15 +7,15 @@ import type { AddressSpace } from '../../pool/address-space.ts';
 import { isTiny, type NetworkRoom, roomIn, withinLimits } from '../../pool/decide/choice/room.ts';
 import { hasFixedMacs } from '../../pool/decide/fixed-macs.ts';
 import type { Network } from '../../pool/network/network.ts';
-import type { Strangers } from '../../pool/network/strangers.ts';
+import type { Obstacles } from '../../pool/network/obstacles.ts';
 import type { Scope } from '../scope/scope.ts';
 import type { Quotas } from './quotas.ts';
 
 interface RoomsOptions {
   readonly transactions: { local(): AddressSpace; now(): number };
   readonly quotas: Quotas;
-  readonly strangers: Strangers;
-  /** Whether new VMs come to a network without anybody choosing it. It may depend on its settings and on `strangers.version`. */
+  readonly obstacles: Obstacles;
+  /** Whether new VMs come to a network without anybody choosing it. It may depend on its settings and on `obstacles.version`. */
   readonly isInDemand: (network: Network) => boolean;
 }
 
@@ -26,8 +26,6 @@ interface Counted {
   readonly room: NetworkRoom;
 }
 
-/** How long counts are kept while there are sightings, in milliseconds. A sighting lapses without an event. */
-const KEPT_MS = 30_000;
 /** How long a tiny network that has refused a VM is watched like any other, in milliseconds. */
 const WATCHED_MS = DAY_MS;
 
@@ -71,10 +69,10 @@ export class Rooms {
 
   /** Returns a function that counts the room in a network. Use it for one request only, because it reads devices and tenants once. */
   async counter(scope: Scope): Promise<(network: Network) => Steps<NetworkRoom>> {
-    const { transactions, quotas, strangers } = this.#options;
+    const { transactions, quotas, obstacles } = this.#options;
     const isInDemand = (network: Network) => this.#refusedAt.has(network.id) || this.#options.isInDemand(network);
     const known = this.#stillKnown();
-    const candidatesIn = await new TimeSlicer(scope.isAbandoned).run(strangers.candidates());
+    const candidatesIn = await new TimeSlicer(scope.isAbandoned).run(obstacles.candidates());
     const space = transactions.local(); // this ends the cool-downs that are due
     const quotasOf = quotas.remaining(scope);
 
@@ -83,7 +81,7 @@ export class Rooms {
       const { revision } = network.freeSpace;
       let counted = known.get(network);
       if (counted?.revision !== revision || counted.settings !== settings) {
-        const room = yield* roomIn(network, { space, strangers, candidatesIn, isInDemand });
+        const room = yield* roomIn(network, { space, obstacles, candidatesIn, isInDemand });
         counted = { revision, settings, room };
         // Whether a fixed MAC is in use also depends on other networks.
         if (!hasFixedMacs(network)) known.set(network, counted);
@@ -103,11 +101,11 @@ export class Rooms {
   }
 
   #stillKnown(): WeakMap<Network, Counted> {
-    const { transactions, strangers } = this.#options;
+    const { transactions, obstacles } = this.#options;
     const now = transactions.now();
     for (const [id, at] of this.#refusedAt) if (now - at > WATCHED_MS) this.#refusedAt.delete(id);
 
-    const state = [strangers.version, strangers.isEmpty || Math.floor(now / KEPT_MS), ...this.#refusedAt.keys()].join();
+    const state = [obstacles.version, ...this.#refusedAt.keys()].join();
     if (state !== this.#state) this.#known = new WeakMap();
     this.#state = state;
     return this.#known;

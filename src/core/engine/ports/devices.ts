@@ -7,7 +7,7 @@ export interface UnrecordedDevice {
   readonly mac?: string | undefined;
 }
 
-/** Tells people which device uses an unallocated address. `Strangers` decides whether ippool withholds that address. */
+/** Tells people which device uses an unallocated address. `Obstacles` decides whether ippool withholds that address. */
 export interface DeviceDirectory {
   /** Returns as much about the device at an offset as the scope may see. */
   at(scope: Scope, network: Network, offset: bigint): UnrecordedDevice | undefined;

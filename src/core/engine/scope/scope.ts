@@ -79,12 +79,14 @@ export function hasSameRights(a: Scope, b: Scope): boolean {
   return a.role === b.role && a.isApprover === b.isApprover && hasSameLimits(a, b);
 }
 
-/** Guards the field `in_reservation`, which overrides what an operator has reserved. @throws PoolError `forbidden` */
-export function requireReservationAccess({ role, isApprover, host, join }: Scope): void {
+/** What each field lets a request do that only an operator may. */
+const OVERRIDES = { in_reservation: 'record an address in a reservation', force: 'force an address' } as const;
+
+/** Guards a field that overrides what protects an address. @throws PoolError `forbidden` */
+export function requireOverrideAccess({ role, isApprover, host, join }: Scope, field: keyof typeof OVERRIDES): void {
   if (!join && (role === undefined || isPermitted({ role, isApprover, host }, { permission: 'operate' }))) return;
-  const text =
-    'Only an operator or an admin may record an address in a reservation: ask one, or choose another address';
-  throw new PoolError('forbidden', text, { field: 'in_reservation' });
+  const text = `Only an operator or an admin may ${OVERRIDES[field]}: ask one, or choose another address`;
+  throw new PoolError('forbidden', text, { field });
 }
 
 /**

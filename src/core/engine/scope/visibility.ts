@@ -4,6 +4,7 @@ import type { Steps } from '../../../base/collections/steps.ts';
 import { sortStepwise } from '../../../base/collections/stepwise-sort.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { type ErrorCode, PoolError } from '../../../base/errors.ts';
+import { describeObstacle, type ObstacleKind } from '../../../base/obstacle-kinds.ts';
 import { ANONYMOUS_WAIT } from '../../../base/wait-words.ts';
 import { isOnHost } from '../../pool/decide/host.ts';
 import type { Allocation } from '../../pool/allocation/allocation.ts';
@@ -40,14 +41,24 @@ const TAKEN: Readonly<Partial<Record<ErrorCode, string>>> = {
   mac_taken: 'mac is in use: choose another',
 };
 
-/** The replacement messages for errors that have `host` or `hosts` in their details, for a caller who may not learn those names. */
+/** The replacement messages for errors that have `host`, `hosts`, or `guest` in their details, for a caller who may not learn those names. */
 const WITHOUT_HOSTS: Readonly<Partial<Record<ErrorCode, string>>> = {
   agents_pending: ANONYMOUS_WAIT,
   address_reserved:
     'The address is kept for a hypervisor, or for a guest that may still use it. Choose another, or ask an operator',
   network_in_use: 'The agent of a hypervisor serves this network, and could not follow this change. Ask an operator',
-  pool_exhausted: 'No available IPs in pool: free addresses are pinned by static hosts of dnsmasq. Ask an operator',
 };
+
+/** Returns the message of such an error. The kind of an obstacle is no secret. */
+function withoutNames({ code, details }: PoolError): string | undefined {
+  const kind = details.obstacle as ObstacleKind | undefined;
+  if (kind === undefined || code === 'agents_pending') return WITHOUT_HOSTS[code];
+
+  const reason = describeObstacle({ kind });
+  return code === 'pool_exhausted'
+    ? `No available IPs in pool: an unallocated address is ${reason}. Ask an operator`
+    : `The address is ${reason}. Choose another, or ask an operator`;
+}
 
 /** The errors that name the owner of an address or a MAC, or tell which address a VM has. */
 const ABOUT_OWNERS: ReadonlySet<ErrorCode> = new Set([
@@ -362,8 +373,10 @@ export class Visibility {
         'The address, the MAC, or the VM is already in use, and a join secret may not learn by whom. An admin can find out with ippool search';
       return new PoolError(error.code, text, { field });
     }
-    const { host, hosts, ...others } = error.details;
-    const anonymous = (host ?? hosts) === undefined || seesHosts(scope) ? undefined : WITHOUT_HOSTS[error.code];
+    const { host, hosts, guest, ...others } = error.details;
+    const hasHiddenName =
+      ((host ?? hosts) !== undefined && !seesHosts(scope)) || (guest !== undefined && isLimited(scope));
+    const anonymous = hasHiddenName ? withoutNames(error) : undefined;
     if (anonymous !== undefined) return new PoolError(error.code, anonymous, others);
     // An error that refuses to link a VM (hosts/linking.ts) keeps its message, which already omits what a host's token must not learn.
     const held = scope.host === undefined || error.details.link_refused ? undefined : TAKEN[error.code];

@@ -32,7 +32,7 @@ import { findPlace } from './choice/place.ts';
 import { leaseWithin } from './lease.ts';
 import { refuseOtherThanSubnet } from './subnet-length.ts';
 import { type AttributesSpec, decideUpdate, merge } from './update.ts';
-import { serverOffsetsIn, type Strangers } from '../network/strangers.ts';
+import { NetworkObstacles, type Obstacles } from '../network/obstacles.ts';
 
 const NONE: Attributes = {};
 const REQUESTED = { requested: true } as const;
@@ -80,13 +80,14 @@ export interface AllocationSpec {
   readonly isReplacement?: boolean;
   /** Whether the request brings back a lost allocation at `ip`. It is refused if it would change an existing one. */
   readonly isRepair?: boolean;
+  /** Allows `ip` although a host lists it for another guest that runs. A repair needs no force, because its guest has the address too. */
+  readonly isForced?: boolean | undefined;
 }
 
 /**
  * Allocates an address, a range, or a prefix. If the owner already has an allocation, it keeps it and only the attributes are updated; if
  * nothing changes, no event is returned. Repeating a request with a `ttl` renews the lease.
  *
- * @param strangers the devices whose addresses must not be chosen; undefined if the networks are a temporary copy, as in an import
  * @throws PoolError `pool_exhausted`, `network_draining`; `address_mismatch` when the owner has another allocation;
  *   `invalid_address`, `address_taken`, `address_reserved` when the requested address is not available; `mac_taken`
  */
@@ -96,7 +97,7 @@ export function decideAllocate(
   requested: AllocationSpec,
   strategy: SearchStrategy,
   origin: Origin,
-  strangers: Strangers | undefined,
+  obstacles: Obstacles | undefined,
 ): PoolEvent[] {
   const spec = withoutOwnLength(network, requested);
   if (network.subnets) refuseOtherThanSubnet(network, network.subnets, spec);
@@ -118,7 +119,7 @@ export function decideAllocate(
   }
 
   if (!spec.isInUse) refuseInactive(network);
-  const need = needOf(pool, network, spec, strangers, size);
+  const need = needOf(pool, network, spec, obstacles, size);
   const place = findPlace(network, need, strategy, origin.at);
 
   const { owner, attributes, prefixLength } = spec;
@@ -160,7 +161,7 @@ export function needOf(
   pool: AddressSpace,
   network: Network,
   spec: AllocationSpec,
-  strangers: Strangers | undefined,
+  obstacles: Obstacles | undefined,
   size: bigint,
 ): Need {
   const { owner, wish } = spec;
@@ -172,7 +173,7 @@ export function needOf(
     return standsForHost(host, owner.vm_id, { ...withoutNulls(spec.attributes), ...placed });
   };
 
-  const { floating, mac } = spec.attributes;
+  const { floating, mac, linked_uuid } = spec.attributes;
   return {
     space: pool,
     owner: claimantOf(network, spec),
@@ -188,11 +189,13 @@ export function needOf(
     pool: spec.pool === undefined ? undefined : resolvePool(network, spec.pool),
     isFloating: floating === true,
     standsFor,
-    hostsIn: (span) => strangers?.hostsIn?.(network, span) ?? [],
-    strangers: strangers?.isEmpty ? undefined : strangers,
-    serverOffsets: serverOffsetsIn(network, strangers),
+    isForced: spec.isForced === true || spec.isRepair,
+    hostsIn: (span) => obstacles?.site.hostsIn(network, span) ?? [],
+    obstacles: obstacles?.in(network) ?? new NetworkObstacles([]),
+    site: obstacles?.site,
+    applicant: { vm_id: owner.vm_id, linked_uuid, mac: mac === 'auto' ? undefined : (mac ?? undefined) },
     // An allocation without a VM may be for that very router, and a prefix is routed as a whole.
-    router: owner.vm_id === '' || spec.prefixLength !== undefined ? undefined : strangers?.site?.routerOf(network),
+    router: owner.vm_id === '' || spec.prefixLength !== undefined ? undefined : obstacles?.site.routerOf(network),
     mac,
     macChoice: macChoiceIn(pool, network, owner, mac, size),
   };

@@ -26,7 +26,7 @@ export interface WholeCounts extends Counts {
   readonly reserved: bigint;
 }
 
-/** @param occupied free offsets that count as allocated; see {@link ../network/strangers.ts occupiedIn} */
+/** @param occupied free offsets that count as allocated; see {@link ../network/obstacles.ts occupiedIn} */
 export function countsOf(network: Network, occupied: readonly bigint[]): WholeCounts {
   const allocated = network.allocated + BigInt(occupied.length);
   const available = network.available - BigInt(occupied.length);

@@ -6,14 +6,18 @@
 import type { Span } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { parseAddress } from '../../../base/net/address.ts';
-import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { allocationAt, allocationOf } from '../../../core/pool/events/event-records.ts';
 import type { IpAdopted, IpAllocated } from '../../../core/pool/events/events.ts';
 import { isOfGuest } from '../../../core/pool/owner/link.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm, spellingsOf } from '../../../core/pool/owner/normalize.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
-import { shellWord } from '../../../base/shell-quote.ts';
+import {
+  explainObstacle,
+  isApplicantsVm,
+  type Obstacle,
+  obstacleError,
+  type ObstacleSource,
+} from '../../../core/pool/network/obstacles.ts';
 import type { DisputeSubjects } from '../host-state/disputes.ts';
 import type { StoredDisputedAddress } from '../host-state/events.ts';
 import type { HostTable } from '../host-state/table.ts';
@@ -85,7 +89,8 @@ function subjectsOf(network: Network, vmId: string, macs: readonly string[]): Di
  * from its cache, if the cached addresses are undisputed.
  */
 export function disputedStartError(dispute: Dispute): PoolError {
-  return new PoolError('agents_pending', describeDispute(dispute), { ip: dispute.ip, network: dispute.network.id });
+  const { ip, network } = dispute;
+  return new PoolError('agents_pending', explainObstacle(network, obstacleOf(dispute)), { ip, network: network.id });
 }
 
 /** @throws PoolError `address_reserved` if an event gives a disputed address to a VM other than the one that its host has named */
@@ -96,56 +101,33 @@ export function refuseDisputed(hosts: HostTable, network: Network, event: IpAllo
   const subjects = place.size === 1n ? { addresses: [network.origin + place.offset] } : undefined;
   const disputes = within(hostDisputesIn(hosts, network, subjects), { first: place.offset, last: place.last });
   const dispute = disputes.find(({ vm_id }) => !isSameVm(vm_id, event.linked_uuid ?? event.vm_id));
-  if (dispute) {
-    throw new PoolError('address_reserved', describeDispute(dispute), {
-      ip: dispute.ip,
-      network: network.id,
-      hosts: [dispute.host],
-    });
-  }
+  if (dispute) throw obstacleError('address_reserved', network, obstacleOf(dispute));
 }
 
-/**
- * A backup may give a disputed address to a VM that has released it since. If that VM asks for its address again, it is about to use it.
- *
- * @throws PoolError `agents_pending` if a host claims an address of the allocation for another VM
- */
-export function refuseDisputedRepetition(hosts: HostTable, { network, allocation }: LocatedAllocation): void {
-  if (!hosts.hasDisputes) return;
-
-  const { offset: first, last, size } = allocation;
-  const subjects = size === 1n ? { addresses: [network.origin + first] } : undefined;
-  const dispute = within(hostDisputesIn(hosts, network, subjects), { first, last }).find(
-    ({ vm_id }) => !isOfGuest(allocation, vm_id) && !isSameVm(vm_id, allocation.vm_id),
-  );
-  if (!dispute) return;
-
-  const details = { ip: dispute.ip, network: network.id, vm_id: allocation.vm_id, hosts: [dispute.host] };
-  throw new PoolError('agents_pending', describeDispute(dispute), details);
-}
-
-/** Wraps `strangers` so that the allocator skips disputed addresses, just as it skips the addresses of unknown devices. */
-export function avoidingDisputes(strangers: Strangers, hosts: HostTable): Strangers {
+export function disputeObstacles(hosts: HostTable): ObstacleSource {
   const disputesOf = cachedDisputes(hosts);
-  const findDisputed = (network: Network, span: Span) => within(disputesOf(network), span)[0]?.offset;
+  const find = (network: Network, span: Span) => {
+    const subjects = span.first === span.last ? { addresses: [network.origin + span.first] } : undefined;
+    if (hosts.namesDisputing(network.id, subjects).length === 0) return [];
+    return within(disputesOf(network), span).map(obstacleOf);
+  };
+
   return {
-    get isEmpty() {
-      return strangers.isEmpty && !hosts.hasDisputes;
-    },
+    kinds: ['dispute'],
     get version() {
-      return strangers.version + hosts.revision;
+      return hosts.revision;
     },
-    *candidates() {
-      const othersIn = yield* strangers.candidates();
-      return (network) => othersIn(network).concat(hostDisputesIn(hosts, network).map(({ offset }) => offset));
-    },
-    findSuspected: (network, span) => findDisputed(network, span) ?? strangers.findSuspected(network, span),
-    findWithheld: (network, span, mac) => findDisputed(network, span) ?? strangers.findWithheld(network, span, mac),
-    hasOtherMac: (network, offset, mac) =>
-      disputesOf(network).some((each) => each.offset === offset && each.mac !== mac) ||
-      strangers.hasOtherMac(network, offset, mac),
-    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
-    pins: strangers.pins,
+    in: (network) => (hosts.hasDisputes ? { within: (span) => find(network, span) } : undefined),
+  };
+}
+
+/** A dispute is about one NIC. If both MACs are known, they decide, because a linked VM has another ID than its guest. */
+function obstacleOf({ offset, host, vm_id, mac }: Dispute): Obstacle {
+  return {
+    kind: 'dispute',
+    offset,
+    host,
+    isOf: (applicant) => (mac && applicant.mac ? mac === applicant.mac : isApplicantsVm(applicant, vm_id)),
   };
 }
 
@@ -172,8 +154,4 @@ function cachedDisputes(hosts: HostTable): (network: Network) => readonly Disput
 
 function within(disputes: readonly Dispute[], { first, last }: Span): Dispute[] {
   return disputes.filter(({ offset }) => first <= offset && offset <= last);
-}
-
-function describeDispute({ ip, host }: Dispute): string {
-  return `After a loss of data, ippool and the host ${host} disagree about ${ip}, so two guests could get one address. For the remedy, run ippool host show ${shellWord(host)}`;
 }

@@ -5,12 +5,13 @@
  */
 import type { Span } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
+import { describeObstacle } from '../../../base/obstacle-kinds.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import { allocationAt, allocationOf } from '../../../core/pool/events/event-records.ts';
 import type { Attributes, IpAdopted, IpAllocated } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacle, ObstacleSource } from '../../../core/pool/network/obstacles.ts';
 import type { InventoryGuest, StaticUse } from '../host-state/inventory.ts';
 import type { HostTable } from '../host-state/table.ts';
 
@@ -62,7 +63,7 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
     own.some(({ ip, guest }) => ip === use.ip && isSameCluster(hosts, guest.host, use.guest.host));
   const rival = uses.find((use) => !isSettled(use));
   if (!rival) return;
-  const text = `${rival.ip} is a static address of ${describeGuest(rival.guest)}, with the MAC ${rival.mac}. Choose another address, or remove it from that guest and its snapshots`;
+  const text = `${rival.ip} is ${describeObstacle(factsOf(rival.guest))}, with the MAC ${rival.mac}. Choose another address, or remove it from that guest and its snapshots`;
   throw new PoolError('address_reserved', text, {
     field: 'ip',
     ip: rival.ip,
@@ -71,48 +72,40 @@ export function refuseStatic(hosts: HostTable, network: Network, event: IpAlloca
   });
 }
 
-/** Wraps `strangers` so that the allocator skips static addresses, just as it skips the addresses of unknown devices. */
-export function avoidingStatic(strangers: Strangers, hosts: HostTable): Strangers {
-  const findStatic = (network: Network, span: Span) => {
-    const [use] = staticUsesIn(hosts, network, span);
-    return use && use.value - network.origin;
+export function staticObstacles(hosts: HostTable): ObstacleSource {
+  const obstacleOf = (network: Network, { value, guest }: StaticUse): Obstacle => {
+    const offset = value - network.origin;
+    return { ...factsOf(guest), offset, isOf: ({ mac }) => isConfiguredFor(hosts, network, offset, mac) };
   };
-  const all = (network: Network) =>
-    staticUsesIn(hosts, network, network.assignable.space).map(({ value }) => value - network.origin);
 
   return {
-    get isEmpty() {
-      return strangers.isEmpty && hosts.inventories.size === 0;
-    },
+    kinds: ['static_address'],
     get version() {
-      return strangers.version + hosts.revision;
+      return hosts.revision;
     },
-    *candidates() {
-      const othersIn = yield* strangers.candidates();
-      return (network) => othersIn(network).concat(all(network));
-    },
-    findSuspected: (network, span) => findStatic(network, span) ?? strangers.findSuspected(network, span),
-    findWithheld: (network, span, mac) => findStatic(network, span) ?? strangers.findWithheld(network, span, mac),
-    hasOtherMac: (network, offset, mac) => strangers.hasOtherMac(network, offset, mac),
-    hasSeenOther: (network, offset, mac) => strangers.hasSeenOther(network, offset, mac),
-    pins: strangers.pins,
-    hostsIn: (network, { first, last }) =>
-      hosts.namesServing(network.id).filter((name) =>
-        hosts.all.get(name)?.report.addresses?.some((ip) => {
-          const offset = network.offsetOf(ip);
-          return offset !== undefined && first <= offset && offset <= last;
-        }),
-      ),
-    configured: {
-      find: findStatic,
-      all,
-      isFor: (network, offset, mac) => isConfiguredFor(hosts, network, offset, mac),
+    in(network) {
+      if (hosts.inventories.size === 0) return undefined;
+      return { within: (span) => staticUsesIn(hosts, network, span).map((use) => obstacleOf(network, use)) };
     },
   };
 }
 
-export function describeGuest({ kind, vmid, name, host }: InventoryGuest): string {
-  return `${kind} ${vmid} (${name}) on ${host}`;
+function factsOf({ kind, vmid, name, host }: InventoryGuest) {
+  return { kind: 'static_address', host, guest: `${kind} ${vmid} (${name})` } as const;
+}
+
+/** Returns the names of the hypervisors that have one of their own addresses in a span. */
+export function hostsWithAddressIn(hosts: HostTable, network: Network, { first, last }: Span): string[] {
+  return hosts.namesServing(network.id).filter((name) =>
+    hosts.all.get(name)?.report.addresses?.some((ip) => {
+      const offset = network.offsetOf(ip);
+      return offset !== undefined && first <= offset && offset <= last;
+    }),
+  );
+}
+
+export function describeGuest(guest: InventoryGuest): string {
+  return `${factsOf(guest).guest} on ${guest.host}`;
 }
 
 function isSameCluster(hosts: HostTable, a: string, b: string): boolean {

@@ -50,7 +50,10 @@ export function declarationFor(
     ...terms,
   };
   if (isCertainToRun) return declaration;
-  return { ...declaration, check: (address) => refuseUnmetPin(options.strangers.pins, domain.local.name, address) };
+  return {
+    ...declaration,
+    check: (address) => refuseUnmetPin(options.obstacles.site.pins, domain.local.name, address),
+  };
 }
 
 /**

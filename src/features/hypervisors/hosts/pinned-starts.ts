@@ -1,6 +1,7 @@
 import { PoolError } from '../../../base/errors.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
-import { type Pins, unpinCommand } from '../../../core/pool/network/pins.ts';
+import { unpinCommand } from '../../../base/obstacle-kinds.ts';
+import type { Pins } from '../../../core/pool/network/pins.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
 
 /**

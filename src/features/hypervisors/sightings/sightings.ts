@@ -23,7 +23,7 @@ export interface SeenConflict {
  * They steer the choice of an address through core/pool/network/strangers.ts, but are not part of the pool's state.
  *
  * A stranger is an unexpected device at a free address, and a conflict is one at an allocated address. `SightingReports` receives the
- * agents' reports, and `Intake` decides which sightings to store. `ObservedStrangers` answers the allocator's questions, and doubt.ts
+ * agents' reports, and `Intake` decides which sightings to store. `ObservedObstacles` answers the allocator's questions, and doubt.ts
  * discounts implausible sightings.
  *
  * This class takes no scope: a caller that may see an address may also see its sightings.

@@ -53,7 +53,7 @@ export class Attachments {
       marksOf: (current) => markAttached(attachment, current),
       check: (address) => {
         refuseFleeting(address);
-        if (!address.created) this.#options.strangers.refuseRepetition?.(address);
+        if (!address.created) this.#options.obstacles.refuseRecord(address);
       },
     });
     this.#attaching.add(attachment);

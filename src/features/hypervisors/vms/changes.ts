@@ -82,13 +82,13 @@ export class VmChanges {
    * @throws PoolError as {@link SlotMatcher.match}, {@link placementOf}, and an allocation; `ambiguous_vrf`, `agents_pending`
    */
   declare(scope: Scope, request: Declaration | Amendment, options: VmChangeOptions = {}): Promise<DeclarationChange> {
-    const { finder, strangers, transactions } = this.#options;
+    const { finder, obstacles, transactions } = this.#options;
     const affected = () => {
       const { declaration, dropped, kept } =
         'nics' in request ? { declaration: request } : amend(this.#options, scope, request);
       const check = (address: AllocationResult): void => {
         const isRepeated = !address.created && !kept?.some((each) => isSameAllocation(each, address));
-        if (isRepeated) strangers.refuseRepetition?.(address);
+        if (isRepeated) obstacles.refuseRecord(address);
       };
       return { ...this.#replacing(scope, declaration, dropped), declaration: { ...declaration, check }, kept };
     };
@@ -247,6 +247,7 @@ export class VmChanges {
     };
     const before = finder.assemble(request.vmId, existing);
     const draft = new DeclarationDraft(this.#options, {
+      scope,
       origin,
       earmark,
       replace,

@@ -9,7 +9,7 @@ import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import { guestIdOf } from '../../../core/pool/owner/link.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { findsAllocation } from '../../../core/engine/queries/allocation-search.ts';
 import { isKnownAs, stemOf, storedNamesFor } from '../../../core/engine/queries/known-names.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
@@ -80,16 +80,16 @@ export class VmDirectory {
   readonly #finder: VmFinder;
   readonly #hosts: HostTable;
   readonly #listing: AllocationListing;
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #windows: SortedWindows;
 
-  constructor({ finder, hosts, listing, pool, strangers, transactions, visibility }: VmOptions) {
+  constructor({ finder, hosts, listing, pool, obstacles, transactions, visibility }: VmOptions) {
     this.#finder = finder;
     this.#hosts = hosts;
     this.#listing = listing;
-    this.#strangers = strangers;
+    this.#obstacles = obstacles;
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#windows = new SortedWindows(pool);
@@ -106,7 +106,7 @@ export class VmDirectory {
   /** As {@link get}, for a caller who will give the addresses to a guest. @throws PoolError also `agents_pending` */
   async getForGuest(scope: Scope, reference: VmReference): Promise<Vm> {
     const vm = await this.get(scope, reference);
-    for (const address of addressesOfVm(vm)) this.#strangers.refuseRepetition?.(address);
+    for (const address of addressesOfVm(vm)) this.#obstacles.refuseRecord(address);
     return vm;
   }
 

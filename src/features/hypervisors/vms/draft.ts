@@ -32,8 +32,10 @@ import type { GivenUpAddress, Replaced, ReplacementAddress } from './replacer.ts
 import { claimIn, type Slot } from './slots.ts';
 import type { Vm } from './vm.ts';
 import type { Core } from '../../../core/engine/core.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
 
 interface DraftOptions {
+  readonly scope: Scope;
   readonly origin: Origin;
   readonly earmark: Earmark;
   readonly replace: (replacement: ReplacementAddress) => Replaced;
@@ -148,6 +150,7 @@ export class DeclarationDraft {
       inReservation: declaration.inReservation,
       inExclusion: declaration.inExclusion,
       isInUse: ip !== undefined && declaration.isInUse === true,
+      isForced: declaration.isInUse,
       ttl,
     };
     const strategy = strategyNamed(strategyIn(network, spec.pool), random);
@@ -164,10 +167,10 @@ export class DeclarationDraft {
 
     const attributes = this.#withInheritance(slot, spec.attributes);
     const [event] = this.#add(
-      decideAllocate(pool, network, { ...spec, attributes }, strategy, origin, this.#core.strangers),
+      decideAllocate(pool, network, { ...spec, attributes }, strategy, origin, this.#core.obstacles),
     );
     if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'An empty slot has an allocation');
-    return newAllocationOf(this.#core, network, spec, event);
+    return newAllocationOf(this.#core, { network, scope: this.#options.scope }, spec, event);
   }
 
   /** Adds what people have written about the NIC's previous address, unless the declaration changes it. */

@@ -18,7 +18,7 @@ interface Reallocation extends Pick<AllocationSpec, 'owner' | 'count' | 'pool' |
  *
  * @throws PoolError as {@link decideAllocate}
  */
-export function decideReallocation({ pool, strangers }: Core, request: Reallocation, origin: Origin): IpAllocated {
+export function decideReallocation({ pool, obstacles }: Core, request: Reallocation, origin: Origin): IpAllocated {
   const { network, owner, count } = request;
   const { expires_at, ttl, prefix_length, missing_since, ...attributes } = request.attributes;
   const spec = {
@@ -30,7 +30,7 @@ export function decideReallocation({ pool, strangers }: Core, request: Reallocat
     count: prefix_length === undefined ? count : undefined,
     prefixLength: prefix_length,
   };
-  const [event] = decideAllocate(pool, network, spec, lowest, origin, strangers);
+  const [event] = decideAllocate(pool, network, spec, lowest, origin, obstacles);
   if (event?.type !== 'ip_allocated') throw new PoolError('internal', 'The owner of a reallocation has an address');
   return event;
 }

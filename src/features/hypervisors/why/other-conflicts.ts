@@ -1,8 +1,11 @@
-// The conflicts that no agent has seen: those in the hosts' lists of VMs, and those that a provider or a lease file reports.
+// The conflicts that no agent has seen on its segment: those in the hosts' lists of VMs, those that a provider or a lease file reports, and
+// the disputes after a loss.
 import { conflictRemedyOf } from '../../../api/wording/drift-words.ts';
-import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
+import { describeObstacleTo } from '../../../core/engine/wording/obstacles.ts';
+import { obstacleRemedyOf, type Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { isSameVm } from '../../../core/pool/owner/normalize.ts';
-import type { Vm } from '../vms/vm.ts';
+import { addressesOfVm, type Vm } from '../vms/vm.ts';
 import { acceptedLink } from './conflicts.ts';
 import { ASK_OPERATOR, brokenLink, type LinkFinding } from './finding.ts';
 
@@ -27,13 +30,14 @@ export interface ProviderConflict extends AddressConflict {
 }
 
 export interface ConflictSources {
+  readonly obstacles: Obstacles;
   readonly hostLists: { conflicts(scope: Scope, vmId: string): Promise<readonly ListedConflict[]> };
   readonly drifts: { providerConflicts(scope: Scope): Promise<readonly ProviderConflict[]> };
 }
 
 /** Finds the conflicts in which a VM is on either side. @param vrf leaves out the conflicts in other VRFs */
 export async function otherConflictLinks(
-  { hostLists, drifts }: ConflictSources,
+  { hostLists, drifts, obstacles }: ConflictSources,
   scope: Scope,
   vm: Vm,
   vrf: string | undefined,
@@ -59,10 +63,27 @@ export async function otherConflictLinks(
   const reported = (await drifts.providerConflicts(scope)).filter(isReported);
 
   return [
+    ...disputesOfVm(obstacles, scope, vm).map(({ problem, remedy }) => brokenLink('conflict', problem, remedy)),
     ...listed.map((each) => linkOf(each, each.remedy)),
     ...reported.map((each) => ({
       ...(each.isAccepted ? acceptedLink(textOf(each)) : linkOf(each, conflictRemedyOf(each.ip, 'device'))),
       ip: each.ip,
     })),
   ];
+}
+
+/** Describes the addresses that a VM has on record, but that a start would not get. */
+export function disputesOfVm(
+  obstacles: Obstacles,
+  scope: Scope,
+  vm: Vm,
+): { ip: string; problem: string; remedy: string }[] {
+  return addressesOfVm(vm).flatMap((address) => {
+    const obstacle = obstacles.againstRecord(address);
+    if (!obstacle) return [];
+
+    const ip = address.network.ipAt(obstacle.offset);
+    const remedy = seesHosts(scope) ? obstacleRemedyOf(address.network, obstacle)?.join(': ') : undefined;
+    return { ip, problem: `${ip} is ${describeObstacleTo(scope, obstacle)}`, remedy: remedy ?? ASK_OPERATOR };
+  });
 }

@@ -4,7 +4,7 @@ import { BITS } from '../../../base/net/address.ts';
 import { type Cidr, sizeOf } from '../../../base/net/cidr.ts';
 import type { Allocation } from '../../../core/pool/allocation/allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { DAY_MS, HOUR_MS } from '../../../base/time-units.ts';
 
 /** For a network with more addresses than this, the map shows only the part that is in use. */
@@ -85,19 +85,19 @@ export function mapOf(network: Network, view: MapView, now: number): NetworkCell
   return { prefix, cellLength, marks: marks.join(''), values: valueOf ? values : [] };
 }
 
-/** Returns a map's marks, in which a cell of one address is not free if a device, a pin, or a guest's configuration has that address. */
+/** Returns a map's marks, in which a cell of one address is not free if an obstacle keeps that address from new VMs. */
 export function* markWithheld(
   network: Network,
   { prefix, cellLength, marks }: NetworkCells,
-  strangers: Strangers,
+  obstacles: Obstacles,
 ): Steps<string> {
-  if (strangers.isEmpty || cellLength < BITS[prefix.family]) return marks;
+  const here = obstacles.in(network);
+  if (here.isEmpty || cellLength < BITS[prefix.family]) return marks;
   const start = prefix.base - network.origin;
   const cells = marks.split('');
   for (const [index, mark] of cells.entries()) {
     if (mark !== '.') continue;
-    const at = start + BigInt(index);
-    if (strangers.findWithheld(network, { first: at, last: at }, undefined) !== undefined) cells[index] = 'x';
+    if (here.withholding(start + BigInt(index))) cells[index] = 'x';
     yield LOOKUP;
   }
   return cells.join('');

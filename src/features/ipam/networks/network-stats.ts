@@ -1,7 +1,7 @@
 import type { Network } from '../../../core/pool/network/network.ts';
 import { countsOf, type WholeCounts } from '../../../core/pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../../core/pool/space/pool-stats.ts';
-import { occupiedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import type { NetworkRoom } from '../../../core/pool/decide/choice/room.ts';
 
 /** How full a network is. */
@@ -18,9 +18,9 @@ export interface CountsAndRoom extends NetworkCounts {
 }
 
 /** Counts the addresses of a network as it is now. Leases that have expired but are not released yet still count as allocated. */
-export function statsOf(network: Network, strangers: Strangers | undefined): NetworkCounts {
+export function statsOf(network: Network, obstacles: Obstacles): NetworkCounts {
   const { cursor } = network;
-  const occupied = occupiedIn(network, strangers);
+  const occupied = obstacles.occupiedIn(network);
   return {
     network,
     ...countsOf(network, occupied),

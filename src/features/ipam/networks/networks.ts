@@ -58,7 +58,7 @@ import { type CountsAndRoom, statsOf } from './network-stats.ts';
 import type { GrowthGuard } from '../../hypervisors/holds/growth-guard.ts';
 import { findAdded } from './repeated-addition.ts';
 import type { Core } from '../../../core/engine/core.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 
 /** The errors for an expired network that still has held addresses, or a subnet in a cloud. A later sweep tries to delete it again. */
 const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'];
@@ -67,7 +67,7 @@ const STILL_NEEDED: readonly ErrorCode[] = ['network_in_use', 'network_realized'
 export class Networks {
   readonly #pool: AddressSpace;
   readonly #rooms: Core['rooms'];
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #random: () => number;
@@ -79,7 +79,7 @@ export class Networks {
   constructor({
     pool,
     rooms,
-    strangers,
+    obstacles,
     transactions,
     visibility,
     random,
@@ -94,7 +94,7 @@ export class Networks {
     this.#batch = batch;
     this.#pool = pool;
     this.#rooms = rooms;
-    this.#strangers = strangers;
+    this.#obstacles = obstacles;
     this.#visibility = visibility;
     this.#transactions = transactions;
     this.#random = random;
@@ -252,7 +252,7 @@ export class Networks {
   }
 
   statsWith(room: NetworkRoom): CountsAndRoom {
-    return { ...statsOf(room.network, this.#strangers), room };
+    return { ...statsOf(room.network, this.#obstacles), room };
   }
 
   /** Returns the free ranges of a network in address order, without withheld addresses. @param limit the maximum number of ranges */

@@ -92,7 +92,7 @@ export class RenumberingJob {
 
   /** Allocates new addresses for the waiting VMs, and records the first failure as the renumbering's problem. */
   async #allocate(renumbering: Renumbering, source: Network): Promise<void> {
-    const { pool, quotas, random, strangers, visibility } = this.#options;
+    const { pool, quotas, random, obstacles, visibility } = this.#options;
     // Anyone who can see both networks can read the problem, so it must reveal neither hosts nor the usage in other networks.
     const reader = { ...SELF, networks: new Set([renumbering.source, renumbering.target]) };
 
@@ -106,7 +106,7 @@ export class RenumberingJob {
         for (const allocation of old) {
           try {
             const target = requireTarget(this.#options, network, pool.find(current.target));
-            const more = decideNewAddress(pool, { network, allocation }, target, random, origin, strangers);
+            const more = decideNewAddress(pool, { network, allocation }, target, random, origin, obstacles);
             quotas.charge(reader, [...events, ...more]);
             earmark(more);
             events.push(...more);

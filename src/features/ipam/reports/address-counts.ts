@@ -2,12 +2,11 @@ import type { TenantTable } from '../../../core/access/tenant-table.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { countsOf } from '../../../core/pool/space/counts.ts';
 import { type PoolStats, poolStatsOf } from '../../../core/pool/space/pool-stats.ts';
-import { occupiedIn } from '../../../core/pool/network/strangers.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { isScarce, type Room } from '../../../core/pool/decide/choice/room.ts';
 import { TopK } from '../../../base/collections/top-k.ts';
 
@@ -41,14 +40,14 @@ const COUNT = 16;
 
 /** Counts all addresses that a scope can see, at a single point in time, for the metrics. */
 export class AddressCounts {
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #visibility: Visibility;
   readonly #rooms: Core['rooms'];
   readonly #tenants: TenantTable;
 
-  constructor({ strangers, visibility, tenants, rooms }: Core) {
+  constructor({ obstacles, visibility, tenants, rooms }: Core) {
     this.#rooms = rooms;
-    this.#strangers = strangers;
+    this.#obstacles = obstacles;
     this.#visibility = visibility;
     this.#tenants = tenants;
   }
@@ -57,7 +56,7 @@ export class AddressCounts {
   async count(scope: Scope): Promise<AddressCount[]> {
     const groupOf = this.#visibility.ordered(scope).length > MAX_GROUPS ? this.#byTenant() : undefined;
     const capture = (network: Network): AddressCount => {
-      const occupied = occupiedIn(network, this.#strangers);
+      const occupied = this.#obstacles.occupiedIn(network);
       const { allocated, available, cooling, reserved } = countsOf(network, occupied);
       return {
         family: network.cidr.family,

@@ -39,7 +39,7 @@ export class Reports {
   }
 
   async *utilization(scope: Scope, placement: AddressFilter = {}): AsyncGenerator<NetworkReport> {
-    const { strangers, rooms, visibility, tenants } = this.#core;
+    const { obstacles, rooms, visibility, tenants } = this.#core;
     const slicer = new TimeSlicer(scope.isAbandoned);
     await slicer.pause();
     const roomOf = await rooms.counter(scope);
@@ -47,7 +47,7 @@ export class Reports {
     const capture = (network: Network) =>
       isPlaced(cidrRangeOf(network.cidr), placement)
         ? {
-            stats: statsOf(network, strangers),
+            stats: statsOf(network, obstacles),
             tenant: tenants.nameOf(network),
             allocations: network.snapshotView(),
           }

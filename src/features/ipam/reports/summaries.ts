@@ -7,7 +7,7 @@ import type { Container } from '../../../core/pool/tree/container.ts';
 import { hasMetadata } from '../../../core/pool/network/metadata.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { countsOf, FILL_LEVELS, fullnessOf } from '../../../core/pool/space/counts.ts';
-import { occupiedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DAY_MS } from '../../../base/time-units.ts';
 import type { Containers } from '../networks/containers.ts';
@@ -92,8 +92,8 @@ export class Summaries {
   }
 
   async of(scope: Scope, filter: SummaryFilter): Promise<NetworksSummary> {
-    const { strangers, tenants, now } = this.#core;
-    const count = new Count(now() + DAY_MS, strangers);
+    const { obstacles, tenants, now } = this.#core;
+    const count = new Count(now() + DAY_MS, obstacles);
     const groups = { vrf: new Groups(), tenant: new Groups(), account: new Groups(), label: new Groups() };
     const errors: CheckFinding[] = [];
     const selected: Network[] = [];
@@ -168,7 +168,7 @@ class Groups {
 /** Counts the selected networks. */
 class Count {
   readonly #until: number;
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #families = new Map<4 | 6, FamilyUse>();
   readonly #containers = new Map<Container, ContainerUse>();
   readonly #levels = FILL_LEVELS.map((percent) => ({ percent, networks: 0 }));
@@ -179,14 +179,14 @@ class Count {
   #missing = 0n;
 
   /** @param until leases that expire after this time are not counted as expiring; milliseconds since 1970 */
-  constructor(until: number, strangers: Strangers) {
-    this.#strangers = strangers;
+  constructor(until: number, obstacles: Obstacles) {
+    this.#obstacles = obstacles;
     this.#until = until;
   }
 
   add(network: Network, parent: Container | undefined): void {
     const { family } = network.cidr;
-    const counts = countsOf(network, occupiedIn(network, this.#strangers));
+    const counts = countsOf(network, this.#obstacles.occupiedIn(network));
     const { total, allocated, available, cooling, reserved } = counts;
 
     const all = this.#families.getOrInsertComputed(family, () => ({ family, networks: 0, ...NOTHING }));
@@ -243,7 +243,7 @@ class Count {
       networks: addresses.reduce((sum, { networks }) => sum + networks, 0),
       addresses,
       levels: this.#levels,
-      fullest: this.#fullest.sorted().map((room) => ({ ...statsOf(room.network, this.#strangers), room })),
+      fullest: this.#fullest.sorted().map((room) => ({ ...statsOf(room.network, this.#obstacles), room })),
       containers: largest(this.#containers.values(), ({ allocated }) => allocated, MAX_CONTAINERS),
       expiring: this.#expiring,
       missing: Number(this.#missing),

@@ -1,4 +1,3 @@
-import type { WithheldCause } from '../../../api/values/withheld.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { cidrRangeOf } from '../../../base/net/placement.ts';
 import { parseRange } from '../../../base/net/range.ts';
@@ -11,7 +10,7 @@ import {
 } from '../../../base/net/search-text.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { serverOffsetsIn, type Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { isUuid } from '../../../base/uuid.ts';
 import { predicateOf } from '../../../core/allocations/list-predicate.ts';
 import type { DeviceDirectory, UnrecordedDevice } from '../../../core/engine/ports/devices.ts';
@@ -78,7 +77,7 @@ export interface ListedRun {
   readonly network: Network;
   readonly run: AddressRun;
   /** For free addresses: why no new VM gets them. */
-  readonly withheld: WithheldCause | undefined;
+  readonly withheld: ReturnType<typeof whyWithheld>;
   readonly device: UnrecordedDevice | undefined;
 }
 
@@ -95,13 +94,13 @@ const DIGITS = 32;
 /** Lists all addresses of a network, the free ones too. The cost depends on what is in use, not on the size of the network. */
 export class AddressLister {
   readonly #transactions: Transactions;
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #quotas: Core['quotas'];
   readonly #visibility: Core['visibility'];
   readonly #devices: DeviceDirectory;
 
-  constructor({ transactions, strangers, quotas, visibility }: Core, devices: DeviceDirectory) {
-    this.#strangers = strangers;
+  constructor({ transactions, obstacles, quotas, visibility }: Core, devices: DeviceDirectory) {
+    this.#obstacles = obstacles;
     this.#quotas = quotas;
     this.#visibility = visibility;
     this.#devices = devices;
@@ -123,10 +122,10 @@ export class AddressLister {
     const valueOf = VALUES[sort.replace('-', '') as Field];
     const slicer = new TimeSlicer(scope.isAbandoned);
 
-    const ofServer = serverOffsetsIn(network, this.#strangers);
-    const strangers = this.#strangers.isEmpty && ofServer.length === 0 ? undefined : this.#strangers;
-    const candidates = await this.#candidatesIn(network, ofServer, slicer);
-    const deviceAt = (at: bigint) => (strangers && query.devices ? this.#devices.at(scope, network, at) : undefined);
+    const obstacles = this.#obstacles.in(network);
+    const candidates = await this.#candidatesIn(network, slicer);
+    const deviceAt = (at: bigint) =>
+      !obstacles.isEmpty && query.devices ? this.#devices.at(scope, network, at) : undefined;
     const devices: bigint[] = [];
     const typed = query.search?.texts[0] ?? query.text;
     if (query.devices && typed !== undefined) {
@@ -137,8 +136,7 @@ export class AddressLister {
       }
     }
 
-    const isSuspected = (at: bigint) =>
-      ofServer.includes(at) || strangers?.findSuspected(network, { first: at, last: at }) !== undefined;
+    const isSuspected = (at: bigint) => obstacles.findAny({ first: at, last: at }) !== undefined;
     const runsFrom = (first: bigint) =>
       ofVmsOnly(network, singlingOut(candidates, isSuspected, this.#find(scope, network, first, query, devices)));
     const quotasOf = this.#quotas.remaining(scope);
@@ -150,7 +148,7 @@ export class AddressLister {
       for (const run of runsFrom(first)) {
         if (typeof run !== 'number' && (state ?? run.state) === run.state) {
           const id = (network.origin + run.last).toString(16).padStart(DIGITS, '0');
-          const withheld = run.state === 'free' ? whyWithheld(network, run, strangers, quotasOf) : undefined;
+          const withheld = run.state === 'free' ? whyWithheld(network, run, obstacles, quotasOf) : undefined;
           const device = run.first === run.last && !run.allocation ? deviceAt(run.first) : undefined;
           if (query.withheld === undefined || query.withheld === (withheld !== undefined)) {
             slice.push({ key: [valueOf(run, device), id], entry: { network, run, withheld, device } });
@@ -191,9 +189,9 @@ export class AddressLister {
     return [...found.values()].slice(0, limit);
   }
 
-  async #candidatesIn(network: Network, ofServer: readonly bigint[], slicer: TimeSlicer): Promise<bigint[]> {
-    const candidatesIn = await slicer.run(this.#strangers.candidates());
-    return [...new Set([...candidatesIn(network), ...ofServer])].sort((a, b) => Number(a - b));
+  async #candidatesIn(network: Network, slicer: TimeSlicer): Promise<bigint[]> {
+    const candidatesIn = await slicer.run(this.#obstacles.candidates());
+    return [...new Set(candidatesIn(network))].sort((a, b) => Number(a - b));
   }
 
   /** Yields the runs that match the search of a query, starting at an offset. */

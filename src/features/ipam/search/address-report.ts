@@ -4,11 +4,12 @@ import type { FindQuotas } from '../../../core/pool/decide/choice/room.ts';
 import type { CoolingSpan } from '../../../core/pool/space/cooling-span.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import { networkStatusOf } from '../../../core/pool/network/network-status.ts';
-import { describePin } from '../../../core/pool/network/pins.ts';
+import { skipping } from '../../../core/pool/space/skipping.ts';
 import type { Reservation } from '../../../core/pool/reservation/reservation.ts';
-import { unsuspectedIn, type Strangers } from '../../../core/pool/network/strangers.ts';
-import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
-import { reachedQuotaAt, whyWithheld } from './withheld.ts';
+import type { NetworkObstacles } from '../../../core/pool/network/obstacles.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { describeObstacleTo } from '../../../core/engine/wording/obstacles.ts';
+import { reachedQuotaAt } from './withheld.ts';
 
 /** The current state of an address. */
 export interface AddressDetails {
@@ -43,23 +44,21 @@ const STATES = {
 export function reportAddress(
   network: Network,
   offset: bigint,
-  strangers: Strangers | undefined,
+  obstacles: NetworkObstacles,
   scope: Scope,
   quotasOf: FindQuotas,
 ): AddressDetails {
   const now = addressStateAt(network, offset);
-  const withheld = whyWithheld(network, { first: offset, last: offset }, strangers, quotasOf);
+  const obstacle = obstacles.withholding(offset);
   const quota = reachedQuotaAt(network, offset, quotasOf);
 
-  const reasons = {
-    pin: `it is ${describePin(seesHosts(scope) ? strangers?.pins?.at(network, offset)[0] : undefined)}`,
-    device: 'an unknown device uses it, so it is allocated only if requested explicitly',
-    static_address: 'a guest has it as a static address',
-    server: 'the machine that runs ippool has it, so it is allocated only if requested explicitly',
-    inactive: `the network is ${networkStatusOf(network.settings)} and allows no new allocations`,
-    quota: `${quota?.kind === 'tenant' ? "the network's tenant" : 'the network or its pool'} has reached its quota`,
-  };
-  const reason = whyUnavailable(network, offset, now) ?? (withheld && reasons[withheld]);
+  const reason =
+    whyUnavailable(network, offset, now) ??
+    (obstacle && `it is ${describeObstacleTo(scope, obstacle)}`) ??
+    (network.settings.drain
+      ? `the network is ${networkStatusOf(network.settings)} and allows no new allocations`
+      : undefined) ??
+    (quota && `${quota.kind === 'tenant' ? "the network's tenant" : 'the network or its pool'} has reached its quota`);
 
   return {
     network,
@@ -73,17 +72,12 @@ export function reportAddress(
     alternatives:
       reason === undefined || network.settings.drain || (quota && quota.kind !== 'pool')
         ? []
-        : alternativesTo(network, offset, strangers, quotasOf),
+        : alternativesTo(network, offset, obstacles, quotasOf),
   };
 }
 
-function alternativesTo(
-  network: Network,
-  offset: bigint,
-  strangers: Strangers | undefined,
-  quotasOf: FindQuotas,
-): string[] {
-  const free = unsuspectedIn(network, strangers);
+function alternativesTo(network: Network, offset: bigint, obstacles: NetworkObstacles, quotasOf: FindQuotas): string[] {
+  const free = skipping(network.free, (span) => obstacles.findAny(span));
   const { assignable, pools } = network;
   const found: string[] = [];
 

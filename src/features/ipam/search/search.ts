@@ -22,7 +22,7 @@ import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 
 export type { AddressDetails };
 
@@ -56,15 +56,15 @@ const GLANCES = 64;
  */
 export class SearchService {
   readonly #pool: AddressSpace;
-  readonly #strangers: Strangers;
+  readonly #obstacles: Obstacles;
   readonly #quotas: Core['quotas'];
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #ids = new AllocationIds();
 
-  constructor({ pool, strangers, quotas, transactions, visibility }: Core) {
+  constructor({ pool, obstacles, quotas, transactions, visibility }: Core) {
     this.#pool = pool;
-    this.#strangers = strangers;
+    this.#obstacles = obstacles;
     this.#quotas = quotas;
     this.#transactions = transactions;
     this.#visibility = visibility;
@@ -110,7 +110,7 @@ export class SearchService {
     const offset = network.offsetOf(ip);
     if (offset === undefined) throw invalidAddressError(ip, network);
     const quotasOf = this.#quotas.remaining(scope);
-    return reportAddress(network, offset, this.#strangers, scope, quotasOf);
+    return reportAddress(network, offset, this.#obstacles.in(network), scope, quotasOf);
   }
 
   /**
@@ -127,7 +127,7 @@ export class SearchService {
       throw new PoolError('invalid_request', `prefix is invalid: ${why}`, { field: 'prefix' });
     }
     const map = mapOf(network, view, this.#transactions.now());
-    const marks = await new TimeSlicer(scope.isAbandoned).run(markWithheld(network, map, this.#strangers));
+    const marks = await new TimeSlicer(scope.isAbandoned).run(markWithheld(network, map, this.#obstacles));
     return { network, ...map, marks };
   }
 

@@ -1,23 +1,21 @@
-import type { WithheldCause } from '../../../api/values/withheld.ts';
 import type { Span } from '../../../base/collections/span.ts';
 import type { FindQuotas, RemainingQuota } from '../../../core/pool/decide/choice/room.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { serverOffsetsIn, strangerAt, type Strangers } from '../../../core/pool/network/strangers.ts';
+import type { NetworkObstacles, Obstacle } from '../../../core/pool/network/obstacles.ts';
 
 /**
  * Returns why ippool would not choose free addresses for a new VM, or undefined if it would.
  *
- * @param span one address, or several in one pool at which no device is suspected
+ * @param span one address, or several in one pool without any obstacle
  */
 export function whyWithheld(
   network: Network,
   span: Span,
-  strangers: Strangers | undefined,
+  obstacles: NetworkObstacles,
   quotasOf: FindQuotas,
-): WithheldCause | undefined {
-  const stranger = span.first === span.last ? strangerAt(network, span.first, strangers) : undefined;
-  if (stranger) return stranger;
-  if (span.first === span.last && serverOffsetsIn(network, strangers).includes(span.first)) return 'server';
+): Obstacle | 'inactive' | 'quota' | undefined {
+  const obstacle = span.first === span.last ? obstacles.withholding(span.first) : undefined;
+  if (obstacle) return obstacle;
   if (network.settings.drain) return 'inactive';
   return reachedQuotaAt(network, span.first, quotasOf) && 'quota';
 }

@@ -35,7 +35,7 @@ import type { SiblingRows } from '../../../core/engine/scope/vm-siblings.ts';
 import { onlyNetwork } from '../../../core/engine/wording/network-errors.ts';
 import { Visibility } from '../../../core/engine/scope/visibility.ts';
 import type { Core } from '../../../core/engine/core.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 
 /** A network to import; it gets a new id. */
 export type ImportedNetwork = NetworkSpec & {
@@ -84,14 +84,11 @@ export class ImportDraft {
   readonly #report = new ImportReport();
   readonly #rehearsal = new Rehearsal();
   readonly #reservations: ImportReservations;
-  /** In a new network, nobody has seen a device yet, but the server may have an address there. */
-  readonly #freshStrangers: Strangers;
 
   constructor(options: ImportDraftOptions) {
     this.#options = options;
     this.#freshScope = { ...options.scope, networks: undefined, tenant: undefined };
     this.#reservations = new ImportReservations(options.origin, options.random);
-    this.#freshStrangers = { ...options.strangers, isEmpty: true };
   }
 
   get summary(): ImportSummary {
@@ -143,16 +140,15 @@ export class ImportDraft {
     if (row.expires_at !== undefined && row.expires_at <= origin.at) return { leftOut: 'its lease has expired' };
 
     const { pool, network } = this.#networkOf(row);
-    const strangers =
-      pool === this.#fresh ? this.#freshStrangers : this.#reservations.avoidedIn(network, this.#options.strangers);
+    const obstacles = this.#reservations.avoidedIn(network, this.#options.obstacles);
     const owner = row.keepsSpelling ? row.owner : (claimantOf(network, row) ?? nicOf(network, row));
     const current = network.byOwner(owner);
     const isNew = current === undefined;
-    const host = isNew ? hypervisorListedBy(row, strangers, network) : undefined;
+    const host = isNew ? hypervisorListedBy(row, obstacles, network) : undefined;
     if (host !== undefined) return { leftOut: `${row.ip ?? ''} is the address of the hypervisor ${host}` };
 
     // A network that this import adds may have been lost, so it waits for the hosts like any other.
-    if (isNew && row.ip === undefined && pool === this.#fresh) this.#options.strangers.refuseChoice?.();
+    if (isNew && row.ip === undefined && pool === this.#fresh) this.#options.obstacles.site.refuseChoice();
 
     const isInUse = row.ip !== undefined;
     // The import does not change the lease of an allocation that already exists, except that `ttl` alone renews one. A permanent
@@ -177,7 +173,7 @@ export class ImportDraft {
 
     const attributes = { ...spec.attributes, mac: macIn(spec) };
     const decide = (strategy: SearchStrategy) => {
-      if (!existing) return decideAllocate(pool, network, spec, strategy, origin, strangers);
+      if (!existing) return decideAllocate(pool, network, spec, strategy, origin, obstacles);
       return ownerKey(spec.owner) === undefined
         ? decideUpdate(network, existing, attributes, origin)
         : decideAdopt(network, existing, { owner: spec.owner, attributes, report: spec.report, force: false }, origin);
@@ -330,15 +326,11 @@ function duplicateError(network: Network, { owner }: ImportedAllocation, existin
  * also lists the hypervisors, often under other names. Importing such a row would protect nothing, and the hypervisor would report it as a
  * conflict.
  */
-function hypervisorListedBy(
-  row: ImportedAllocation,
-  strangers: Strangers | undefined,
-  network: Network,
-): string | undefined {
+function hypervisorListedBy(row: ImportedAllocation, obstacles: Obstacles, network: Network): string | undefined {
   const { ip, owner, count = 1, prefixLength, attributes } = row;
   const offset = ip === undefined ? undefined : network.offsetOf(ip);
   if (offset === undefined || owner.vm_id !== '' || count !== 1 || prefixLength !== undefined) return undefined;
   const span = { first: offset, last: offset };
   if (network.assignable.isInRanges(span) || network.within(span)) return undefined;
-  return strangers?.hostsIn?.(network, span).find((host) => !standsForHost(host, '', withoutNulls(attributes)));
+  return obstacles.site.hostsIn(network, span).find((host) => !standsForHost(host, '', withoutNulls(attributes)));
 }

@@ -7,7 +7,7 @@ import type { AllocationSpec } from '../../../core/pool/decide/allocate.ts';
 import { decideReserve, decideUnreserve } from '../../../core/pool/decide/reservation.ts';
 import type { Origin, PoolEvent } from '../../../core/pool/events/events.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import type { Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import { isForNobody } from '../../../core/pool/reservation/reservation.ts';
 import { IMPORT_ID_KIND, isFromImport } from '../../../core/pool/reservation/reservation-kind.ts';
 import { spanOfPlace } from './taken-addresses.ts';
@@ -66,20 +66,15 @@ export class ImportReservations {
   }
 
   /** Adds this import's reservations to what a row without an address must not get. */
-  avoidedIn(network: Network, strangers: Strangers): Strangers {
+  avoidedIn(network: Network, obstacles: Obstacles): Obstacles {
     const reserved = this.#reserved.get(network);
-    if (!reserved) return strangers;
+    if (!reserved) return obstacles;
 
-    const find = ({ first, last }: Span) => {
+    const within = ({ first, last }: Span) => {
       const next = reserved[bisect(reserved, (each) => each.last >= first)];
-      return next && next.first <= last ? next.last : undefined;
+      return next && next.first <= last ? [{ kind: 'imported_reservation', offset: next.last } as const] : [];
     };
-    return {
-      ...strangers,
-      isEmpty: false,
-      findSuspected: (_, span) => find(span) ?? strangers.findSuspected(network, span),
-      findWithheld: (_, span, mac) => find(span) ?? strangers.findWithheld(network, span, mac),
-    };
+    return obstacles.with({ kinds: ['imported_reservation'], version: 0, in: () => ({ within }) });
   }
 
   /** Ends each reservation of an earlier import whose addresses a row has now allocated. */

@@ -59,6 +59,11 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
     throw new PoolError('invalid_request', text, { field });
   }
 
+  const isForced = body.force ?? undefined;
+  if (isForced && block.ip === undefined) {
+    throw new PoolError('invalid_request', 'force requires ip: name the address to take', { field: 'force' });
+  }
+
   const { count = 1 } = block;
   const isList = body.contiguous === false && count > 1;
   if (!isList) {
@@ -69,6 +74,7 @@ export function allocationRequestsOf(body: AllocationRequest, key: string | unde
         id,
         outsideRanges,
         inReservation,
+        isForced,
       }),
     );
   }

@@ -44,7 +44,7 @@ import { parseCursor, respondList, pageRequestOf } from '../pagination.ts';
 import { ignoredOf } from '../ignored-warnings.ts';
 import { respondEmpty, respondEntries, respondJson, respondParts } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
-import { warnOfStrangers } from '../stranger-warning.ts';
+import { warnOfObstacles } from '../obstacle-warning.ts';
 import type { Devices } from '../../../features/hypervisors/vms/devices.ts';
 import type { GuestWarnings } from '../../../features/hypervisors/vms/guest-warnings.ts';
 import type { VmDirectory } from '../../../features/hypervisors/vms/directory.ts';
@@ -56,7 +56,7 @@ import { waitOf } from '../wait.ts';
 
 const OLD_HOOK = "This host's vm-hook.sh is older than ippool 2.0.0: replace it with this release's config/vm-hook.sh";
 
-interface Services extends Pick<UseCases, 'dryAllocations' | 'sightings' | 'strangers'> {
+interface Services extends Pick<UseCases, 'dryAllocations' | 'sightings' | 'observedObstacles'> {
   readonly allocations: Allocations;
   readonly bulk: Bulk;
   readonly listing: AllocationListing;
@@ -80,7 +80,7 @@ export function allocationHandlers(
   log: HttpLog,
   callerIds: CallerIds,
 ): Handlers<typeof ALLOCATION_OPERATIONS> {
-  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, strangers } = services;
+  const { allocations, dryAllocations, bulk, listing, history, networkPicker, waitQueue, observedObstacles } = services;
   const view = new Views(services.sightings);
   /** The view for callers with a join secret. It omits `last_seen`, because a sighting reveals the MAC of the address's owner. */
   const viewForJoining = new Views();
@@ -160,7 +160,7 @@ export function allocationHandlers(
         const allocate = () => networkPicker.allocate(scope, select, request);
         const result = await waitQueue.allocate(scope, [request], select, wait, allocate);
         new SameMacs(log).add([result]).report(ctx);
-        warnOfStrangers(ctx, strangers, [result]);
+        warnOfObstacles(ctx, observedObstacles, [result]);
         respondJson(ctx, statusOf([result]), savedView(scope)(result));
         return;
       }
@@ -171,7 +171,7 @@ export function allocationHandlers(
       const results = await waitQueue.allocate(scope, requests, undefined, wait, allocate);
 
       new SameMacs(log).add(results).report(ctx);
-      warnOfStrangers(ctx, strangers, results);
+      warnOfObstacles(ctx, observedObstacles, results);
       const isList = body.contiguous === false || Array.isArray(body.networks);
       if (isList) await respondEntries(ctx, statusOf(results), results, savedView(scope));
       else respondJson(ctx, statusOf(results), results.map(savedView(scope))[0] ?? {});
@@ -196,7 +196,7 @@ export function allocationHandlers(
       const add = (outcomes: readonly AllocationOutcome[]) => {
         response.add(outcomes);
         sameMacs.add(outcomes);
-        warnOfStrangers(ctx, strangers, outcomes);
+        warnOfObstacles(ctx, observedObstacles, outcomes);
       };
       for await (const outcomes of atomic ? allocateAll(scope, requests) : bulk.allocate(scope, requests)) {
         add(outcomes);
@@ -304,7 +304,7 @@ export function allocationHandlers(
         inReservation: body.in_reservation === true,
       };
       const replaced = await services.devices.replaceAddress(scopeOf(ctx), params.id, place, { dryRun: query.dry_run });
-      warnOfStrangers(ctx, strangers, [replaced]);
+      warnOfObstacles(ctx, observedObstacles, [replaced]);
       respondJson(ctx, 200, view.allocation(replaced));
     },
 

@@ -75,7 +75,7 @@ export function searchHandlers({
         ctx,
         pageRequestOf(ctx, query.limit),
         addressList.list(scopeOf(ctx), params.network, { ...query, text: q, after }),
-        ({ entry }) => viewRun(view, entry),
+        ({ entry }) => viewRun(view, scopeOf(ctx), entry),
         ({ key }) => formatSortKey(key),
       );
     },

@@ -11,6 +11,7 @@ import type { VmEdit } from '../../../features/hypervisors/vms/edits.ts';
 import type { UseCases } from '../../use-cases.ts';
 import type { DeclarationResult } from '../../../features/hypervisors/vms/changes.ts';
 import { addressesOfVm, type Vm } from '../../../features/hypervisors/vms/vm.ts';
+import { disputesOfVm } from '../../../features/hypervisors/why/other-conflicts.ts';
 import { keptMacWarnings, unmetPinWarnings } from '../../../features/hypervisors/vms/replacer.ts';
 import { scopeOf } from '../access.ts';
 import type { Handlers } from '../endpoints.ts';
@@ -19,7 +20,7 @@ import { pageRequestOf, parseCursor, respondList } from '../pagination.ts';
 import { declarationOf, moveOf, vmEditOf, vmPreconditionOf } from '../requests/vm-body.ts';
 import { respondJson } from '../respond.ts';
 import { SameMacs } from '../same-macs.ts';
-import { warnOfStrangers } from '../stranger-warning.ts';
+import { warnOfObstacles } from '../obstacle-warning.ts';
 import { conflictTestOf, viewObserved } from '../views/listed-vm-view.ts';
 import { VmViews } from '../views/vm-view.ts';
 import { addWarnings } from '../warning.ts';
@@ -39,7 +40,8 @@ export function vmHandlers(
     vmEdits,
     vmRestores,
     sightings,
-    strangers,
+    obstacles,
+    observedObstacles,
     chains,
     hosts,
     hostLists,
@@ -56,9 +58,12 @@ export function vmHandlers(
       !addressesOf(known).some((old) => old.network === network && old.allocation.attributes.mac === attributes.mac);
     // The warning names the other VM, which a host's token may not see.
     if (scope.host === undefined) new SameMacs(log).add(known ? addressesOf(vm).filter(isNew) : declared).report(ctx);
-    warnOfStrangers(ctx, strangers, known ? declared.filter(({ created }) => created) : declared);
+    warnOfObstacles(ctx, observedObstacles, known ? declared.filter(({ created }) => created) : declared);
 
-    const problemsOf = (each: Vm) => [...unmetPinWarnings(strangers.pins, each), ...chains.warningsOf(scope, each)];
+    const problemsOf = (each: Vm) => [
+      ...unmetPinWarnings(obstacles.site.pins, each),
+      ...chains.warningsOf(scope, each),
+    ];
     const old = known ? problemsOf(known) : [];
     addWarnings(ctx, ...keptMacWarnings(vm, released), ...problemsOf(vm).filter((text) => !old.includes(text)));
   };
@@ -99,7 +104,12 @@ export function vmHandlers(
       const scope = scopeOf(ctx);
       const reference = { vmId: params.vm_id, vrf };
       const vm = await (by === 'vmid' ? vmDirectory.getByVmid(scope, reference) : vmDirectory.get(scope, reference));
-      respondJson(ctx, 200, view.vm(vm));
+      const disputes = disputesOfVm(obstacles, scope, vm);
+      addWarnings(ctx, ...disputes.map(({ problem }) => problem));
+      respondJson(ctx, 200, {
+        ...view.vm(vm),
+        ...(disputes.length > 0 && { disputed_ips: disputes.map(({ ip }) => ip) }),
+      });
     },
 
     'GET /api/v1/vms/{vm_id}/config': async (ctx, { params, query: { format = 'cloud-init', nic, family, vrf } }) => {
@@ -155,7 +165,7 @@ export function vmHandlers(
       const request = { vmId: params.vm_id, vrf, ips };
       const { vm, deletedAt, allocated, skipped } = await vmRestores.restore(scope, request, { dryRun: dry_run });
       new SameMacs(log).add(allocated).report(ctx);
-      warnOfStrangers(ctx, strangers, allocated);
+      warnOfObstacles(ctx, observedObstacles, allocated);
       addWarnings(ctx, ...chains.warningsOf(scope, vm));
       respondJson(ctx, 200, {
         ...view.vm(vm),

@@ -4,6 +4,7 @@ import { parseAddress } from '../../../base/net/address.ts';
 import { lengthAdvice } from '../../../base/net/cidr.ts';
 import { parseMac } from '../../../base/net/mac.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../../core/allocations/allocations.ts';
 import type { AllocationListing } from '../../../core/allocations/listing.ts';
 import type { Wishes } from '../../../core/allocations/request-types.ts';
@@ -23,6 +24,7 @@ export interface HookServices {
   readonly listing: AllocationListing;
   readonly vms: VmAddresses;
   readonly hostLists: HostLists;
+  readonly obstacles: Obstacles;
 }
 
 /** The response to an allocation. */
@@ -115,7 +117,7 @@ export class SidecarCalls {
 
   /** Looks up a VM's address in one network. Without a network, it returns the VM's main address, and prefers `default`. */
   async get(scope: Scope, vm_id: string, { network, vrf }: InNetwork): Promise<object> {
-    const { listing, vms } = this.#services;
+    const { listing, vms, obstacles } = this.#services;
     const owner = { vm_id, nic: '' };
     const found = await listing
       .get(scope, { network: network ?? DEFAULT_NETWORK_ID, vrf, owner })
@@ -123,6 +125,8 @@ export class SidecarCalls {
         if (network !== undefined || !isNotFound(error)) throw error;
         return vms.first(scope, vm_id, vrf);
       });
+    // A hook may give this address to a guest.
+    obstacles.refuseRecord(found);
     return this.#view(found);
   }
 

@@ -14,8 +14,7 @@ import type { AddressQuery } from './filters.ts';
 import { nextOffsetFor } from './ids.ts';
 import type { NetboxPage } from './page.ts';
 import { impliedOf, type IpRange, isPosted, type Prefixes, refuseOtherVrf } from './prefixes.ts';
-import { serverOffsetsIn } from '../../../core/pool/network/strangers.ts';
-import { amongOffsets, skipping } from '../../../core/pool/space/skipping.ts';
+import { skipping } from '../../../core/pool/space/skipping.ts';
 import { type AddressBody, hasLengthOf, hostField, type NetboxHostAddress, vrfIdOf } from './requests.ts';
 
 /** The prefix of the VM IDs that this API generates. */
@@ -146,20 +145,22 @@ export class NetboxAddresses {
   }
 }
 
-/** Returns the first free offsets of a source, skipping addresses that the server or an unknown device uses. */
+/** Returns the first free offsets of a source, skipping addresses that an obstacle keeps from new VMs. */
 export function freeIn(
   { network, pool }: NetboxAddressSource,
   limit: number,
-  strangers: UseCases['strangers'],
+  obstacles: UseCases['obstacles'],
 ): bigint[] {
   const free: bigint[] = [];
-  const offsets = skipping(network.freeFor(pool), amongOffsets(serverOffsetsIn(network, strangers)));
+  const here = obstacles.in(network);
+  const offsets = skipping(network.freeFor(pool), ({ first }) => here.withholding(first)?.offset);
   for (const { first, last } of (pool ?? network.pools?.usual)?.spans ?? [network.assignable.space]) {
-    for (let at = offsets.next(first); at !== undefined && at <= last && free.length < limit;) {
-      if (strangers.isEmpty || strangers.findWithheld(network, { first: at, last: at }, undefined) === undefined) {
-        free.push(at);
-      }
-      at = offsets.next(at + 1n);
+    for (
+      let at = offsets.next(first);
+      at !== undefined && at <= last && free.length < limit;
+      at = offsets.next(at + 1n)
+    ) {
+      free.push(at);
     }
   }
   return free;

@@ -208,7 +208,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
       refusePages(url.searchParams);
       const source = await sourceOf(call);
       cases.hostWait.refuseChoice(source.network, call.scope); // the caller will demand one of these addresses
-      return showAll(freeIn(source, limitOf(url.searchParams), cases.strangers), (offset) =>
+      return showAll(freeIn(source, limitOf(url.searchParams), cases.obstacles), (offset) =>
         availableView(root, source.network, offset),
       );
     });
@@ -225,7 +225,7 @@ export function netboxApi({ cases, tenants, store }: NetboxOptions, server: Serv
         if (
           isFull &&
           isProxmox &&
-          netboxRangesOf(source.network).some((range) => freeIn(range, 1, cases.strangers).length > 0)
+          netboxRangesOf(source.network).some((range) => freeIn(range, 1, cases.obstacles).length > 0)
         ) {
           return undefined;
         }

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { WITHHELD_TITLES } from '../../../api/values/withheld.ts';
+import { capitalize } from '../../../base/capitalize.ts';
 import type { Client, ListedAddress, NetworkAllocation } from '../../../client/client.ts';
 import { Age } from '../../age.tsx';
 import { ConflictPill } from '../../allocations/conflict-pill.tsx';
@@ -176,7 +177,7 @@ function Addresses({ row: { ip, end_ip, allocation } }: { readonly row: ListedAd
 
 /** Shows why a row's addresses have no owner. */
 function Unallocated({ row }: { readonly row: ListedAddress }) {
-  const { count, reservation, cooling, exclusion, withheld, pool, device } = row;
+  const { count, reservation, cooling, exclusion, withheld, obstacle, pool, device } = row;
   if (exclusion) {
     return (
       <>
@@ -188,7 +189,7 @@ function Unallocated({ row }: { readonly row: ListedAddress }) {
   if (reservation) {
     return <>{`${reservation.reason}${reservation.vm_id === null ? '' : ` (for ${reservation.vm_id})`}`}</>;
   }
-  if (withheld) return <>{WITHHELD_TITLES[withheld]}</>;
+  if (withheld) return <>{obstacle === undefined ? WITHHELD_TITLES[withheld] : capitalize(obstacle)}</>;
   if (!cooling && device) return <>A device may still use it</>;
 
   const where = pool === undefined ? '' : ` in the pool ${pool}`;

@@ -4,7 +4,7 @@ import { needOf } from '../../../../src/core/pool/decide/allocate.ts';
 import { whyNotWished } from '../../../../src/core/pool/decide/choice/wish.ts';
 import { decideUpdateNetwork } from '../../../../src/core/pool/decide/network.ts';
 import type { Network } from '../../../../src/core/pool/network/network.ts';
-import { strangersIn } from '../manual/strangers.ts';
+import { obstaclesIn } from '../manual/obstacles.ts';
 import { ownerOf, refusalOf, rangesOf, Setting } from '../setting.ts';
 import { busy } from './busy.ts';
 
@@ -236,7 +236,7 @@ describe('a range or a prefix beside other addresses', () => {
     const setting = new Setting();
     const network = setting.add('n', 'fd00::/120');
     const attributes = { mac: '52:54:00:00:00:01' };
-    setting.strangers = strangersIn(network, [{ kind: 'pin', ip: 'fd00::8', ...attributes }]);
+    setting.obstacles = obstaclesIn(network, [{ kind: 'pin', ip: 'fd00::8', ...attributes }]);
     assert.equal(setting.allocate(network, 'a', { count: 2, attributes }), 'fd00::1-fd00::2');
     assert.equal(setting.allocate(network, 'b', { prefixLength: 128, attributes }), 'fd00::3');
     assert.equal(setting.allocate(network, 'c', { attributes: { ...attributes, floating: true } }), 'fd00::4');
@@ -280,7 +280,7 @@ describe('a range or a prefix beside other addresses', () => {
     const network = setting.add('n', '10.0.0.0/28', { sticky_seconds: 60 });
     setting.allocate(network, 'a', { ip: '10.0.0.6' });
     setting.release(network, 'a');
-    setting.strangers = strangersIn(network, [{ kind: 'device', ip: '10.0.0.6', mac: '52:54:00:00:00:01' }]);
+    setting.obstacles = obstaclesIn(network, [{ kind: 'device', ip: '10.0.0.6', mac: '52:54:00:00:00:01' }]);
     assert.equal(setting.allocate(network, 'a', { attributes: { mac: 'auto' } }), '10.0.0.6');
   });
 });

@@ -1,6 +1,7 @@
 // What the allocator tells a user who does not get an address. ../manual/choice.test.ts checks who gets which address.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { describeObstacle } from '../../../../src/base/obstacle-kinds.ts';
 import { parseAddress } from '../../../../src/base/net/address.ts';
 import { needOf } from '../../../../src/core/pool/decide/allocate.ts';
 import { addressStateAt, whyUnavailable } from '../../../../src/core/pool/decide/choice/address-state.ts';
@@ -12,7 +13,7 @@ import { withRetired } from '../../../../src/core/pool/decide/retire.ts';
 import { REASONS } from '../../../../src/core/pool/reservation/reservation-kind.ts';
 import { decideHold } from '../../../../src/features/hypervisors/holds/held-addresses.ts';
 import type { Stranger } from '../manual/state.ts';
-import { roomOf, strangersIn } from '../manual/strangers.ts';
+import { roomOf, obstaclesIn } from '../manual/obstacles.ts';
 import { ownerOf, rangesOf, refusalOf, Setting } from '../setting.ts';
 import { Quotas } from '../../../../src/core/engine/limits/quotas.ts';
 import { TokenTable } from '../../../../src/core/access/token-table.ts';
@@ -38,7 +39,7 @@ function start(spec = {}, cidr = '10.0.0.0/29') {
       setting.release(network, owner);
     },
     see: (kind: Stranger['kind'], mac: string, ...lasts: number[]) =>
-      (setting.strangers = strangersIn(
+      (setting.obstacles = obstaclesIn(
         network,
         lasts.map((last) => ({ kind, mac, ip: at(last) })),
       )),
@@ -59,9 +60,14 @@ describe('the reason why a wish is ignored', () => {
     ["the NIC's MAC is fixed", /belongs to 10.0.0.4$/, { meta: { fixed_macs: { [at(4)]: MAC } } }],
     ["the NIC's MAC is pinned", /^10.0.0.4 is pinned to the NIC's MAC$/, {}, ({ see }) => see('pin', MAC, 4)],
     ['the address has another fixed MAC', /has the fixed MAC 52:54:00:00:00:02: give/, FIXED],
-    ['the address is pinned', /is pinned to a client/, {}, ({ see }) => see('pin', OTHER, 3)],
-    ['a device uses the address', /^10.0.0.3 is used by another device$/, {}, ({ see }) => see('device', OTHER, 3)],
-    ['a device may use the address', /may be used by another device$/, {}, ({ see }) => see('doubtful', OTHER, 3)],
+    ['the address is pinned', /^pinned to a client/, {}, ({ see }) => see('pin', OTHER, 3)],
+    ['a device uses the address', /^used by an unknown device$/, {}, ({ see }) => see('device', OTHER, 3)],
+    [
+      'a device may use the address',
+      /^possibly used by an unknown device$/,
+      {},
+      ({ see }) => see('doubtful', OTHER, 3),
+    ],
     ['the address is a DNS server', /is or was a router or server/, { meta: { dns_servers: [at(3)] } }],
     ['the address is in a pool', /in the pool low, which/, { pools: [poolOf('low', '10.0.0.2-10.0.0.3')] }],
     ['the address is sticky', /kept for its previous owner/, { sticky_seconds: 60 }, ({ release }) => release('b', 3)],
@@ -80,8 +86,9 @@ describe('the reason why a wish is ignored', () => {
       prepare?.(site);
       const { setting, network } = site;
       const request = { owner: ownerOf('a'), attributes: { mac: MAC }, wish: at(3), ...more };
-      const need = needOf(setting.pool, network, request, setting.strangers, 1n);
-      assert.match(String(whyNotWished(network, 3n, need, setting.now)), expected);
+      const need = needOf(setting.pool, network, request, setting.obstacles, 1n);
+      const reason = whyNotWished(network, 3n, need, setting.now);
+      assert.match(reason.kind ? describeObstacle(reason) : String(reason), expected);
       assert.notEqual(setting.allocate(network, 'a', request), at(3));
     });
   }
@@ -149,12 +156,18 @@ describe('a network without a free address', () => {
       fillAll,
     ],
     ['all are allocated, also in the pools', 'addresses', /pool$/, TOP, fillAll],
-    ['the rest is pinned', 'pins', /pinned by static hosts of dnsmasq on hv1/, {}, seeing('pin')],
-    ['devices use the rest', 'devices', /unknown devices use/, {}, seeing('device')],
+    [
+      'the rest is pinned',
+      'pins',
+      /10\.0\.0\.5 is pinned to a client by a static host of dnsmasq on hv1/,
+      {},
+      seeing('pin'),
+    ],
+    ['devices use the rest', 'devices', /is used by an unknown device/, {}, seeing('device')],
     [
       'guests have the rest as static addresses',
       'static_addresses',
-      /static addresses of guests/,
+      /is a static address of VM 100 \(guest\) on hv1/,
       {},
       seeing('static'),
     ],
@@ -176,7 +189,7 @@ describe('a network without a free address', () => {
     [
       'one is cooling, and devices use the rest',
       'devices',
-      /unknown devices use/,
+      /is used by an unknown device/,
       { cooldown_seconds: 9 },
       ({ release, see }) => (release('b', 1), see('device', OTHER, 2, 3, 4, 5, 6)),
     ],
@@ -204,11 +217,11 @@ describe('a network without a free address', () => {
       const site = start(spec);
       prepare(site);
       const { setting, network } = site;
-      const { fits, limit } = roomOf(setting.pool, network, setting.strangers);
+      const { fits, limit } = roomOf(setting.pool, network, setting.obstacles);
       assert.deepEqual([fits, limit], [0n, cause]);
       assert.throws(() => setting.decide(network, 'a'), { code: 'pool_exhausted', message });
       const { hosts } = refusalOf(() => setting.decide(network, 'a')).details;
-      assert.deepEqual(hosts, cause === 'pins' ? ['hv1'] : undefined);
+      assert.deepEqual(hosts, ['pins', 'static_addresses'].includes(cause) ? ['hv1'] : undefined);
     });
   }
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { firstCooldownEnd } from '../../../../src/core/pool/decide/choice/exhausted.ts';
 import { isScarce, withinLimits } from '../../../../src/core/pool/decide/choice/room.ts';
 import type { Stranger } from '../manual/state.ts';
-import { roomOf, strangersIn } from '../manual/strangers.ts';
+import { roomOf, obstaclesIn } from '../manual/obstacles.ts';
 import { rangesOf, Setting } from '../setting.ts';
 
 const MAC = '52:54:00:00:00:01';
@@ -23,7 +23,7 @@ function start(spec = {}, cidr = '10.0.0.0/28') {
   /** @param seen the kind of stranger at each address, by its last number */
   const room = (seen: Record<number, Stranger['kind']> = {}) => {
     const strangers = Object.entries(seen).map(([last, kind]) => ({ ip: at(Number(last)), kind, mac: MAC }));
-    return roomOf(setting.pool, network, strangersIn(network, strangers));
+    return roomOf(setting.pool, network, obstaclesIn(network, strangers));
   };
   return { setting, network, room };
 }
@@ -34,7 +34,7 @@ describe('the addresses that new VMs do not get', () => {
     setting.allocate(network, 'a', { ip: at(6) });
 
     const { withheld, fits } = room({ 1: 'device', 2: 'pin', 3: 'static', 4: 'doubtful', 5: 'device', 6: 'device' });
-    assert.deepEqual(withheld, [1n, 2n, 3n]);
+    assert.deepEqual(withheld.toSorted(), [1n, 2n, 3n]);
     assert.equal(fits, 9n);
   });
 
@@ -46,9 +46,13 @@ describe('the addresses that new VMs do not get', () => {
     assert.equal(room({ 1: 'device', 2: 'doubtful' }).lowest, 2n);
   });
 
-  it('the room names a pin that keeps an address from new VMs', () => {
-    const { room } = start();
-    assert.equal(room({ 1: 'device', 2: 'pin' }).pin?.ip, at(2));
+  it('the room names one of the obstacles that are its limit', () => {
+    const { setting, network, room } = start();
+    assert.equal(room({ 1: 'device', 2: 'pin', 3: 'pin' }).obstacle, undefined);
+
+    setting.allocate(network, 'a', { ip: at(4), count: 10 });
+    const { limit, obstacle } = room({ 1: 'device', 2: 'pin', 3: 'pin' });
+    assert.deepEqual([limit, obstacle.kind, obstacle.offset], ['pins', 'pin', 2n]);
   });
 
   it('an address does not count while a NIC has its fixed MAC, and a device at that address is named as the cause', () => {

@@ -14,7 +14,7 @@ import { isExhausted } from './fullness.ts';
 import { macOf, NICS, randomNetworks, rangeOf } from './networks.ts';
 import { seedsOf } from './run.ts';
 import { isSameOwner, type Model, type Network, type Reservation } from './state.ts';
-import { roomOf, strangersIn } from './strangers.ts';
+import { roomOf, obstaclesIn } from './obstacles.ts';
 import { addressFor, reservationAt, type Want } from './tables.ts';
 
 const STEPS_PER_SEED = 30;
@@ -66,7 +66,7 @@ class Pair {
     pass(model, seconds);
     setting.pass(seconds);
     this.#placeStrangers();
-    const { fits } = roomOf(setting.pool, this.#real, setting.strangers);
+    const { fits } = roomOf(setting.pool, this.#real, setting.obstacles);
     assert.equal(fits === 0n, isExhausted(model, this.#network), 'whether the network is full');
     const wants = Array.from({ length: REQUESTS_PER_STEP }, () => this.#want()).filter(
       (want) => !this.#network.allocations.some((each) => isSameOwner(each, want)),
@@ -96,7 +96,7 @@ class Pair {
     const ips = new Set(Array.from({ length: dice.pick([0, 1, 3, 6]) }, () => this.#ip()));
     const kinds = ['pin', 'device', 'doubtful', 'static'] as const;
     this.#network.strangers = Array.from(ips, (ip) => ({ ip, kind: dice.pick(kinds), mac: dice.pick(MACS) }));
-    this.#setting.strangers = strangersIn(this.#real, this.#network.strangers);
+    this.#setting.obstacles = obstaclesIn(this.#real, this.#network.strangers);
   }
 
   #want(): Want {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseCidr } from '../../../../src/base/net/cidr.ts';
-import { avoidingDisputes, findDisputeOf } from '../../../../src/features/hypervisors/holds/disputed-addresses.ts';
-import { strangersIn } from '../../../core/pool/manual/strangers.ts';
+import { disputeObstacles, findDisputeOf } from '../../../../src/features/hypervisors/holds/disputed-addresses.ts';
+import { obstaclesIn } from '../../../core/pool/manual/obstacles.ts';
 import { at, Guarded, macOf } from './guarded.ts';
 
 const RESERVED = { code: 'address_reserved' };
@@ -39,7 +39,7 @@ describe('a disputed address', () => {
 
   it('the allocator skips the addresses that are disputed now, also after a new report or a resize', () => {
     const site = new Guarded();
-    site.strangers = avoidingDisputes(strangersIn(site.lan, []), site.hosts);
+    site.obstacles = obstaclesIn(site.lan, []).with(disputeObstacles(site.hosts));
     const next = (spec = {}) => site.decide(site.lan, 'db', spec)[0]!.ip;
     dispute(site, 1);
     assert.equal(next(), at(2));
@@ -57,7 +57,7 @@ describe('a disputed address', () => {
     site.commit(site.releaseOf(5));
     dispute(site, 5);
     const ipFor = (mac: string, ...seen: object[]) => {
-      site.strangers = avoidingDisputes(strangersIn(site.lan, seen), site.hosts);
+      site.obstacles = obstaclesIn(site.lan, seen).with(disputeObstacles(site.hosts));
       return site.decide(site.lan, 'web', { attributes: { mac } })[0]!.ip;
     };
     const device = { kind: 'device', ip: at(5), mac: macOf(9) };

@@ -141,12 +141,31 @@ describe('a report with a disputed address', () => {
     ];
     await hv1.report({ disputed: { restored_at: done.recovered_from, addresses } });
 
-    await assert.rejects(allocate('former'), { code: 'agents_pending', message: /hv1 disagree about 10\.9\.0\.2/ });
+    await assert.rejects(allocate('former'), { code: 'agents_pending', message: /10\.9\.0\.2 is disputed by hv1/ });
     assert.equal((await admin.allocations.renew(former.id)).ip, former.ip);
     assert.deepEqual([(await allocate('vm2')).ip, (await allocate('other')).ip], [same.ip, other.ip]);
 
     await hv1.report(done);
     assert.equal((await allocate('former')).ip, former.ip);
+  });
+
+  it('while a host claims a recorded address, a lookup is refused too, and the VM and why show the dispute', async (t) => {
+    const { admin, register, restore } = await startSite(t);
+    const hv1 = await register(1);
+    const { ip } = await admin.allocations.create({ network: 'lan', vm_id: 'former' });
+    const done = restore();
+    const addresses = [ip, '10.9.0.3'].map((each) => ({ vm_id: 'vm1', vrf: 'default', ip: each }));
+    await hv1.report({ disputed: { restored_at: done.recovered_from, addresses } });
+
+    const reason = /10\.9\.0\.2 is disputed by hv1/;
+    await assert.rejects(admin.ip.get('former'), { code: 'agents_pending', status: 503, message: reason });
+    assert.deepEqual((await admin.vms.get('former')).disputed_ips, [ip]);
+    assert.match(JSON.stringify(await admin.vms.why('former')), reason);
+    assert.match((await admin.networks.address('lan', '10.9.0.3')).reason, /is disputed by hv1/);
+
+    await hv1.report(done);
+    assert.equal((await admin.ip.get('former')).ip, ip);
+    assert.equal((await admin.vms.get('former')).disputed_ips, undefined);
   });
 
   it('a declaration does not return a recorded address that a host claims for another guest, but may keep or release it', async (t) => {
@@ -158,7 +177,7 @@ describe('a report with a disputed address', () => {
     const addresses = [{ vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' }];
     await hv1.report({ disputed: { restored_at: restore().recovered_from, addresses } });
 
-    const refusal = { code: 'agents_pending', message: /hv1 disagree about 10\.9\.0\.2/ };
+    const refusal = { code: 'agents_pending', message: /10\.9\.0\.2 is disputed by hv1/ };
     await assert.rejects(declare({ nics }), refusal);
     await assert.rejects(declare({ nic_changes: { set: nics } }), refusal);
     assert.equal((await declare({ nic_changes: {}, hostname: 'renamed' })).hostname, 'renamed');
@@ -218,7 +237,7 @@ describe('a report with a disputed address', () => {
       const addresses = [{ vm_id: 'vm1', vrf: 'default', ip: '10.9.0.2' }];
       await hv1.report({ disputed: { restored_at: restore().recovered_from, addresses } });
       const refusal = await start();
-      assert.match(await refusal.text(), /hv1 disagree about 10\.9\.0\.2/);
+      assert.match(await refusal.text(), /10\.9\.0\.2 is disputed by hv1/);
       assert.equal(refusal.status, 503);
     });
   }

@@ -22,7 +22,7 @@ describe('the address of a stranger', () => {
     assert.deepEqual(await hv1.see(seen(2, 9)), [device(2, 9)]);
     assert.equal((await hv2.declare(1)).dhcp[0]?.ip, '10.9.0.3');
     assert.deepEqual(await fill(), [4, 5, 6]);
-    await assert.rejects(allocate(), { message: /unknown devices use the free addresses/ });
+    await assert.rejects(allocate(), { message: /is used by an unknown device/ });
     await hv2.tell({ gone: [device(2, 9)] });
     assert.deepEqual(await drift(), ['critical in_use_but_free 10.9.0.2']);
     assert.deepEqual(await hv1.tell({ gone: [device(2, 9)] }), []);

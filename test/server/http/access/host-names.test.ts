@@ -81,7 +81,7 @@ describe('the names of nodes and hosts', () => {
     const [tenant, operator] = await outputsOf('allocate -n lan --vm CALLER --ip 10.9.0.3 --json');
     assert.match(tenant, /address_reserved/);
     assert.doesNotMatch(tenant, /hv1/);
-    assert.match(operator, /hv1 disagree/);
+    assert.match(operator, /disputed by hv1/);
   });
 
   it('status tells a tenant that the quorum is lost, and only an operator which nodes are missing', async (t) => {

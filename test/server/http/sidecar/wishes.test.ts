@@ -102,19 +102,13 @@ describe(`ip in POST ${path}`, () => {
   });
 
   it('/ip/allocate does not grant a requested address that another device has been seen using', async () => {
-    const { allocate, pool, refusalOf, strangers } = await start();
-    const at99 = ({ first }: { first: bigint }) =>
-      pool.network('default').ipAt(first) === '172.16.0.99' ? first : undefined;
-    Object.defineProperty(strangers, 'isEmpty', { value: false });
-    Object.assign(strangers, {
-      findSuspected: (_, span) => at99(span),
-      findWithheld: (_, span, mac) => (mac === MAC ? undefined : at99(span)),
-      hasOtherMac: () => false,
-      hasSeenOther: (_, offset, mac) => mac !== MAC && at99({ first: offset }) !== undefined,
-    });
-    assert.match(await refusalOf('172.16.0.99'), /is used by another device/);
-    strangers.findWithheld = () => undefined; // the sighting is doubtful
-    assert.match(await refusalOf('172.16.0.99', 'second'), /may be used by another device/);
+    const { allocate, pool, refusalOf, observedObstacles } = await start();
+    const offset = pool.network('default').offsetOf('172.16.0.99');
+    const device = { kind: 'device', offset, isOf: ({ mac }) => mac === MAC };
+    observedObstacles.in = () => ({ within: ({ first }) => (first === offset ? [device] : []) });
+    assert.match(await refusalOf('172.16.0.99'), /is used by an unknown device/);
+    device.kind = 'suspected_device';
+    assert.match(await refusalOf('172.16.0.99', 'second'), /is possibly used by an unknown device/);
     assert.equal((await allocate({ vm_id: 'device', ip: '172.16.0.99', mac: MAC })).ip, '172.16.0.99');
   });
 });

@@ -5,18 +5,20 @@ import {
   type SetAside,
   type SetAsideField,
 } from '../../../../base/set-aside.ts';
-import { type Span } from '../../../../base/collections/span.ts';
+import { type Span, spanAt } from '../../../../base/collections/span.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { lengthAdvice } from '../../../../base/net/cidr.ts';
 import { parseRange } from '../../../../base/net/range.ts';
+import { describeObstacle } from '../../../../base/obstacle-kinds.ts';
 import type { Network } from '../../network/network.ts';
+import { obstacleDetailsOf } from '../../network/obstacles.ts';
 import { isReservedFor } from '../../reservation/owners.ts';
 import { isForNobody, type ReservedSpan, reservingHostOf } from '../../reservation/reservation.ts';
 import { isOnRequest, type Unassignable } from '../../space/assignable.ts';
 import type { NetworkPool } from '../../space/network-pools.ts';
 import { obstacleToRecording, opens, recordsOutsideRanges } from '../outside-ranges.ts';
 import { heldForVm, occupantOf } from './address-state.ts';
-import { assignableFor, isInRegion, type Need } from './need.ts';
+import { assignableFor, isInRegion, type Need, reservationsOf } from './need.ts';
 
 /** The fields with which a request may record an address that is set aside, with the fewest first. */
 const WAYS: readonly (readonly SetAsideField[])[] = [
@@ -46,6 +48,7 @@ export function demandedAddress(network: Network, ip: string, need: Need): bigin
   refuseBorder(network, { first, last }, pool);
   refuseOccupied(network, { first, last }, need);
   refuseUnassignable(network, { first, last }, need);
+  refuseObstructed(network, { first, last }, need);
   return first;
 }
 
@@ -69,9 +72,23 @@ function refuseOccupied(network: Network, span: Span, need: Need): void {
   }
 }
 
+/** A host's list stops no VM for which the address is reserved or held, because the list may be wrong, and that VM must start. */
+function refuseObstructed(network: Network, span: Span, need: Need): void {
+  const obstacle = need.isForced ? undefined : need.obstacles.blocking('demand', span, need.applicant);
+  if (!obstacle) return;
+  if (spanAt(reservationsOf(network, need), obstacle.offset) ?? heldForVm(network, obstacle.offset, need)) return;
+
+  const ip = network.ipAt(obstacle.offset);
+  const remedy =
+    'Choose another address. If that guest no longer uses it, send "force": true to POST /api/v1/allocations';
+  const details = { field: 'ip', ip, network: network.id, ...obstacleDetailsOf(obstacle) };
+  throw new PoolError('address_reserved', `ip ${ip} is ${describeObstacle(obstacle)}. ${remedy}`, details);
+}
+
 /** Whether the guest's configuration has this address as a static address of the NIC. Such addresses usually lie outside the ranges. */
-function isConfigured(network: Network, offset: bigint, { strangers, mac, size }: Need): boolean {
-  return size === 1n && strangers?.configured?.isFor(network, offset, mac ?? undefined) === true;
+function isConfigured(offset: bigint, { obstacles, applicant, size }: Need): boolean {
+  const span = { first: offset, last: offset };
+  return size === 1n && obstacles.within(span, 'static_address').some((obstacle) => obstacle.isOf?.(applicant));
 }
 
 /**
@@ -173,9 +190,7 @@ function mayRecord(
 
   // An excluded address may also lie outside the ranges.
   if (reason === 'excluded' && network.assignable.isInRanges({ first: offset, last: offset })) return true;
-  return (
-    recordsOutsideRanges(network) && (need.outsideRanges === true || isHeld || isConfigured(network, offset, need))
-  );
+  return recordsOutsideRanges(network) && (need.outsideRanges === true || isHeld || isConfigured(offset, need));
 }
 
 function obstacleOf(reason: Unassignable | undefined): string | undefined {

@@ -1,20 +1,21 @@
 import { PoolError } from '../../../../base/errors.ts';
 import { countOf } from '../../../../base/net/count.ts';
+import { OBSTACLE_KINDS, type ObstacleKind, obstacleLimitOf } from '../../../../base/obstacle-kinds.ts';
 import type { Network } from '../../network/network.ts';
-import { type Pin, unpinCommand } from '../../network/pins.ts';
+import { explainObstacle, type Obstacle, obstacleDetailsOf } from '../../network/obstacles.ts';
 import { addedRangeAdvice } from '../../reservation/growth.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import type { NetworkPool } from '../../space/network-pools.ts';
-import { amongOffsets, type FindObstacle, skipping } from '../../space/skipping.ts';
+import { type FindObstacle, skipping } from '../../space/skipping.ts';
 import { lowest } from '../../space/strategy.ts';
 import { occupantOf } from './address-state.ts';
 import { isInRegion, type Need } from './need.ts';
 import { pickFree } from './unused-addresses.ts';
 
 /** What keeps the free addresses of a network from a request. */
-interface Obstacle {
+interface Cause {
   readonly advice: string;
-  readonly pin?: Pin;
+  readonly obstacle?: Obstacle;
 }
 
 /** Builds the `pool_exhausted` error. Its message begins with the same words as in other products, because their clients match on them. */
@@ -23,9 +24,9 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
   const cooling = network.cooldown.cooling;
   const next = firstCooldownEnd(network, pool);
 
-  const obstacle = obstacleTo(network, need);
+  const cause = causeOf(network, need);
   const advice =
-    obstacle?.advice ?? addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
+    cause?.advice ?? addedRangeAdvice(network.reservationIndex.fromGrowth) ?? retiredAdvice(network, size, pool);
   const text = `No available IPs in pool${advice === undefined ? '' : `: ${advice}`}`;
 
   return new PoolError(
@@ -37,7 +38,7 @@ export function exhaustedError(network: Network, need: Need, now: number): PoolE
       cidr: network.cidrText,
       ...(pool && { pool: pool.settings.name }),
       ...(owner.vm_id === '' ? {} : { vm_id: owner.vm_id, nic: owner.nic }),
-      ...(obstacle?.pin && { hosts: [obstacle.pin.host] }),
+      ...(cause?.obstacle && obstacleDetailsOf(cause.obstacle)),
       allocated: countOf(network.allocated),
       ...(network.assignable.size === 0n && network.reservations.size > 0 && { is_reserved: true }),
       ...(cooling > 0n ? { cooling: countOf(cooling) } : {}),
@@ -59,37 +60,32 @@ export function firstCooldownEnd(
 }
 
 /** Returns undefined if no address is free. Call it only if the request has failed, because it visits the free addresses one by one. */
-function obstacleTo(network: Network, need: Need): Obstacle | undefined {
-  const { size, pool, strangers, macChoice } = need;
+function causeOf(network: Network, need: Need): Cause | undefined {
+  const { size, pool, obstacles, applicant, macChoice } = need;
   if (size !== 1n) return undefined;
-  const free = skipping(network.free, amongOffsets(need.serverOffsets ?? []));
-  const firstFree = (findObstacle?: FindObstacle) => pickFree(network, skipping(free, findObstacle), need, lowest);
 
-  if (strangers && firstFree(macChoice?.findObstacle) !== undefined) {
-    const pinAt = (offset: bigint | undefined) =>
-      offset === undefined ? undefined : strangers.pins?.at(network, offset)[0];
-    const pin = pinAt(firstFree(({ first }) => (pinAt(first) ? undefined : first)));
-    if (pin) {
-      const advice = `free addresses are pinned by static hosts of dnsmasq on ${pin.host}. There, ippool doctor lists the unused ones; remove each with: ${unpinCommand('ADDRESS')}`;
-      return { advice, pin };
-    }
+  const firstFree = (findObstacle: FindObstacle | undefined) =>
+    pickFree(network, skipping(network.free, findObstacle), need, lowest);
 
-    const isStatic = firstFree((span) => strangers.configured?.find(network, span)) === undefined;
-    if (isStatic) return { advice: 'the free addresses are static addresses of guests' };
-    return { advice: 'unknown devices use the free addresses; see ippool drift list' };
-  }
+  const found = new Map<ObstacleKind, Obstacle>();
+  firstFree((span) => {
+    const fixed = macChoice?.findObstacle(span);
+    const obstacle = fixed === undefined ? obstacles.blocking('choice', span, applicant) : undefined;
+    if (obstacle) found.getOrInsert(obstacle.kind, obstacle);
+    return fixed ?? obstacle?.offset;
+  });
+  const [obstacle] = (Object.keys(OBSTACLE_KINDS) as ObstacleKind[]).flatMap((kind) => found.get(kind) ?? []);
 
-  if (macChoice && firstFree() !== undefined) {
+  // An obstacle that a user cannot remove is the last thing to blame.
+  const isRemovable = obstacle !== undefined && obstacleLimitOf(obstacle.kind) !== undefined;
+  if (!isRemovable && macChoice && firstFree(({ first }) => obstacles.withholding(first)?.offset) !== undefined) {
     return {
       advice:
         'the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it',
     };
   }
+  if (obstacle) return { advice: explainObstacle(network, obstacle), obstacle };
 
-  const own = pickFree(network, network.free, need, lowest);
-  if (own !== undefined && need.serverOffsets?.includes(own)) {
-    return { advice: `${network.ipAt(own)} is not allocated, but the machine that runs ippool has that address` };
-  }
   return !pool && network.pools && network.free.count > 0n
     ? { advice: 'the free addresses are in pools that a request must name; set pool, or change the pools' }
     : undefined;

@@ -1,6 +1,6 @@
 import { type Span, spanAt } from '../../../../base/collections/span.ts';
 import type { Network } from '../../network/network.ts';
-import type { Strangers } from '../../network/strangers.ts';
+import type { Applicant, NetworkObstacles, SiteKnowledge } from '../../network/obstacles.ts';
 import { isForAnyNic, spansReservedFor } from '../../reservation/owners.ts';
 import { type ReservedSpan } from '../../reservation/reservation.ts';
 import { type AssignableTo } from '../../space/assignable.ts';
@@ -32,10 +32,12 @@ export interface Need extends Claimant {
   readonly inExclusion?: boolean | undefined;
   /** Whether the request brings back a lost allocation. */
   readonly isRepair?: boolean | undefined;
-  /** The sightings of unknown devices; undefined if there are none. */
-  readonly strangers?: Strangers | undefined;
-  /** The offsets that ippool's own machine has. A request gets one only by naming it, or by a reservation. */
-  readonly serverOffsets?: readonly bigint[];
+  /** Whether the requested address may be one that a host lists for a running guest. */
+  readonly isForced?: boolean | undefined;
+  readonly obstacles: NetworkObstacles;
+  /** Who asks, as far as obstacles care. */
+  readonly applicant: Applicant;
+  readonly site: SiteKnowledge | undefined;
   /** The offset at which a router is presumed. */
   readonly router?: bigint | undefined;
   /** The MAC in the request, which may be `auto`. */

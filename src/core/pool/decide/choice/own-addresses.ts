@@ -2,12 +2,10 @@
 import { clipSpans, type Span, spanAt } from '../../../../base/collections/span.ts';
 import { ownerKey } from '../../allocation/allocation.ts';
 import type { Network } from '../../network/network.ts';
-import { rivalPinAt } from '../../network/pins.ts';
-import { isSameVm } from '../../owner/normalize.ts';
 import { isForNobody, letsReturn, type ReservedSpan } from '../../reservation/reservation.ts';
 import type { CoolingSpan } from '../../space/cooling-span.ts';
 import { coolingAt } from '../../space/network-pools.ts';
-import { amongOffsets, type FindObstacle } from '../../space/skipping.ts';
+import { type FindObstacle } from '../../space/skipping.ts';
 import { obstacleToRecording, recordsOutsideRanges } from '../outside-ranges.ts';
 import { occupantOf } from './address-state.ts';
 import { assignableFor, demandIn, isInRegion, type Need, regionOf, reservationsOf, spanFrom } from './need.ts';
@@ -53,30 +51,15 @@ export function previousAddress(network: Network, need: Need, now: number): bigi
   if (previous === undefined) return previousSetAside(network, need, now);
   // If the owner has a former address, a user chose `previous` as the replacement. So accept it outside the default pool too.
   const region = reservationsOf(network, need).some(isReplaced) ? need.pool : regionOf(network, need);
-  const isWelcome = isInRegion(region, spanFrom(previous, need)) && !isLost(network, need, previous);
+  const isWelcome = isInRegion(region, spanFrom(previous, need)) && !isLost(need, previous);
   return isWelcome ? previous : previousSetAside(network, need, now);
 }
 
-/**
- * Whether an owner should not get its previous address back, because the address now has another fixed or pinned MAC, or the server, another
- * device, or a listed VM uses it. If the request has no MAC, a device that was seen at the address is ignored, because it may be the owner.
- */
-function isLost(network: Network, need: Need, previous: bigint): boolean {
-  const { strangers, serverOffsets = [], owner, mac, macChoice, size } = need;
-  if (!isSameVm(strangers?.listedFor?.(network, previous) ?? owner.vm_id, owner.vm_id)) return true;
-
-  const span = { first: previous, last: previous + size - 1n };
-  if (amongOffsets(serverOffsets)?.(span) !== undefined) return true;
-  if (macChoice?.findObstacle(span) !== undefined || rivalPinAt(strangers?.pins, network, previous, mac)) return true;
-  if (strangers?.configured?.find(network, span) !== undefined) {
-    return !strangers.configured.isFor(network, previous, mac ?? undefined);
-  }
-  return (
-    strangers !== undefined &&
-    typeof mac === 'string' &&
-    mac !== 'auto' &&
-    strangers.hasOtherMac(network, previous, mac)
-  );
+/** Whether an owner should not get its previous address back, because the address now has another fixed MAC, or an obstacle. */
+function isLost(need: Need, previous: bigint): boolean {
+  const { obstacles, applicant, macChoice } = need;
+  const span = spanFrom(previous, need);
+  return (macChoice?.findObstacle(span) ?? obstacles.blocking('previous', span, applicant)) !== undefined;
 }
 
 /**
@@ -84,7 +67,7 @@ function isLost(network: Network, need: Need, previous: bigint): boolean {
  * someone else in the meantime, so it is not returned if any other device was seen there.
  */
 function previousSetAside(network: Network, need: Need, now: number): bigint | undefined {
-  const { owner, size, isPrefix, pool, strangers, mac } = need;
+  const { owner, size, isPrefix, pool, obstacles, applicant } = need;
   const { settings, assignable, reservations } = network;
   if ((settings.ranges ?? settings.pools) === undefined && reservations.size === 0) return undefined;
   if (size !== 1n || isPrefix) return undefined;
@@ -97,7 +80,8 @@ function previousSetAside(network: Network, need: Need, now: number): bigint | u
     typeof cause === 'object' ? isForNobody(cause) : cause === 'outside the ranges' && recordsOutsideRanges(network);
   const span = { first: offset, last: offset };
   if (!isSetAside || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined) return undefined;
-  if (isLost(network, need, offset) || strangers?.hasSeenOther(network, offset, mac ?? undefined)) return undefined;
+  const devices = obstacles.within(span, 'device', 'suspected_device', 'former_device');
+  if (isLost(need, offset) || devices.some(({ mac }) => mac !== undefined && mac !== applicant.mac)) return undefined;
   const reservation = assignable.reservedAt(offset)?.reservation;
   const inReservation = reservation && released && letsReturn(reservation, releaseTimeOf(network, released, now));
   return obstacleToRecording(network, span, { ...need, inReservation }) === undefined ? offset : undefined;

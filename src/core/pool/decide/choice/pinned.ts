@@ -9,12 +9,12 @@ import { demandIn, type Need, spanFrom } from './need.ts';
  * outside the ranges, where administrators usually put static hosts.
  */
 export function ofPin(network: Network, need: Need): bigint | undefined {
-  const { strangers, mac, macChoice, size, isPrefix, isFloating } = need;
-  if (!strangers?.pins || !mac || size !== 1n || isPrefix || isFloating) return undefined;
-  return strangers.pins.of(network, mac).find(({ offset, ip }) => {
+  const { site, obstacles, applicant, mac, macChoice, size, isPrefix, isFloating } = need;
+  if (!site || !mac || size !== 1n || isPrefix || isFloating) return undefined;
+  return site.pins.of(network, mac).find(({ offset, ip }) => {
     const span = spanFrom(offset, need);
     const obstacle =
-      strangers.findWithheld(network, span, mac) ??
+      obstacles.blocking('choice', span, applicant) ??
       macChoice?.findObstacle(span) ??
       demandIn(span, need) ??
       heldForVm(network, offset, need);

@@ -1,6 +1,7 @@
 /*
  * This folder chooses the addresses of a new allocation, for every API. It implements the tables under "Which address a request gets" in
  * docs/reference/allocations.md: this file has the order of precedence, and address-state.ts the states of an address.
+ * ../../network/obstacles.ts adds what the pool does not store, such as unknown devices.
  */
 
 import { type Span } from '../../../../base/collections/span.ts';
@@ -26,7 +27,7 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
 
   // Any other address, even the owner's previous one, may have gone to a VM that the data lacks.
   const assigned = reservedAddress(network, need, now) ?? ofFixedMac(network, need) ?? ofPin(network, need);
-  if (assigned === undefined) need.strangers?.refuseChoice?.(network);
+  if (assigned === undefined) need.site?.refuseChoice(network);
 
   const own = assigned ?? previousAddress(network, need, now);
   const usual =
@@ -43,33 +44,29 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
   return usual;
 }
 
-/** Chooses unused addresses, but never the server's own. It takes a presumed router's address only if no other is left. */
+/** Chooses unused addresses. It takes a presumed router's address only if no other is left. */
 function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
-  const taken = [...(need.serverOffsets ?? []), ...(need.demandedByOthers ?? [])];
-  const { router } = need;
-  const besideRouter = router === undefined ? undefined : unseenPlace(network, need, strategy, [...taken, router]);
-  return besideRouter ?? unseenPlace(network, need, strategy, taken);
+  const { router, demandedByOthers: taken = [] } = need;
+  const besideRouter =
+    router === undefined ? undefined : unobstructedPlace(network, need, strategy, [...taken, router]);
+  return besideRouter ?? unobstructedPlace(network, need, strategy, taken);
 }
 
-/**
- * Chooses addresses at which no unknown device was seen. If none is free, it accepts an address whose sighting is
- * doubtful, or shows the MAC in the request. It never accepts an address with a credible sighting of another device.
- */
-function unseenPlace(
+/** Chooses addresses without any obstacle. If there are none, it accepts those whose obstacles let this request pass. */
+function unobstructedPlace(
   network: Network,
   need: Need,
   strategy: SearchStrategy,
   skipped: readonly bigint[],
 ): ChosenOffsets | undefined {
-  const { strangers, mac } = need;
+  const { obstacles, applicant } = need;
   const findSkipped = amongOffsets(skipped);
-  if (!strangers) return unusedAround(network, need, strategy, findSkipped);
+  if (obstacles.isEmpty) return unusedAround(network, need, strategy, findSkipped);
 
-  const around = (findStranger: FindObstacle) =>
-    unusedAround(network, need, strategy, (span) => findSkipped?.(span) ?? findStranger(span));
+  const around = (findObstacle: FindObstacle) =>
+    unusedAround(network, need, strategy, (span) => findSkipped?.(span) ?? findObstacle(span));
   return (
-    around((span) => strangers.findSuspected(network, span)) ??
-    around((span) => strangers.findWithheld(network, span, mac ?? undefined))
+    around((span) => obstacles.findAny(span)) ?? around((span) => obstacles.blocking('choice', span, applicant)?.offset)
   );
 }
 

@@ -4,17 +4,11 @@
  */
 import { spanAt, subtractSpans } from '../../../../base/collections/span.ts';
 import type { Steps } from '../../../../base/collections/steps.ts';
+import { OBSTACLE_LIMITS, type ObstacleLimit, obstacleLimitOf } from '../../../../base/obstacle-kinds.ts';
 import type { AddressSpace } from '../../address-space.ts';
 import type { Network } from '../../network/network.ts';
-import type { Pin } from '../../network/pins.ts';
 import { isExistingPool } from '../../network/ranges.ts';
-import {
-  type FindCandidates,
-  occupiedIn,
-  serverOffsetsIn,
-  strangerAt,
-  type Strangers,
-} from '../../network/strangers.ts';
+import type { FindCandidates, Obstacle, Obstacles } from '../../network/obstacles.ts';
 import { isAddedRange } from '../../reservation/growth.ts';
 import { Assignable } from '../../space/assignable.ts';
 import { type Counts, countsOf, fullnessOf } from '../../space/counts.ts';
@@ -23,8 +17,14 @@ import { coolingIn, countsInRegion } from '../../space/pool-stats.ts';
 import { fixedIn, macChoiceIn } from '../fixed-macs.ts';
 
 /** What can keep unallocated addresses from new VMs. The limit is the first of them that keeps more addresses than still fit. */
-const OBSTACLES = ['pins', 'devices', 'static_addresses', 'fixed_macs', 'added_range', 'cooldown', 'pools'] as const;
-type RoomObstacle = (typeof OBSTACLES)[number];
+const CAUSES = [
+  ...(Object.keys(OBSTACLE_LIMITS) as ObstacleLimit[]),
+  'fixed_macs',
+  'added_range',
+  'cooldown',
+  'pools',
+] as const;
+type RoomCause = (typeof CAUSES)[number];
 
 /** What is left of a quota on addresses. */
 export interface RemainingQuota {
@@ -44,13 +44,13 @@ export interface Room {
   readonly fits: bigint;
   /** The number of which `fits` is the rest: the quota if that is the limit, or else the capacity of `region`. */
   readonly outOf: bigint;
-  readonly limit: 'addresses' | RoomObstacle | `${RemainingQuota['kind']}_quota` | 'inactive';
+  readonly limit: 'addresses' | RoomCause | `${RemainingQuota['kind']}_quota` | 'inactive';
   /** What keeps the most of the available addresses from these requests, even if they are few. */
-  readonly keptBy: RoomObstacle | undefined;
+  readonly keptBy: RoomCause | undefined;
   /** The quota that is the limit, if one is. */
   readonly quota?: RemainingQuota;
-  /** One of the pins that keep addresses from these requests. */
-  readonly pin: Pin | undefined;
+  /** One of the obstacles that are the limit, if any are. */
+  readonly obstacle: Obstacle | undefined;
   /** How many VMs would fit once all cool-downs have ended, whatever the quotas and the network's status. */
   readonly fitsLater: bigint;
   /** The counts of the addresses among which the allocator chooses. */
@@ -63,7 +63,7 @@ export interface Room {
 export interface NetworkRoom extends Room {
   readonly whole: Counts;
   readonly pools: readonly Room[];
-  /** The free offsets that a device, a pin, or a guest's configuration has, in no order. */
+  /** The free offsets that an obstacle keeps from new VMs, in no order. */
   readonly withheld: readonly bigint[];
   /** How many of the withheld offsets are static addresses of guests. */
   readonly staticCount: number;
@@ -74,15 +74,14 @@ export interface NetworkRoom extends Room {
 /** What decides about the room, besides the network itself. */
 interface RoomContext {
   readonly space: AddressSpace;
-  readonly strangers: Strangers;
+  readonly obstacles: Obstacles;
   readonly candidatesIn: FindCandidates;
   readonly isInDemand: (network: Network) => boolean;
 }
 
 /** The unallocated offsets that the allocator skips. It takes a `doubtful` one if it finds no other. */
-type Skipped = ReadonlyMap<bigint, RoomObstacle | 'doubtful' | 'server'>;
+type Skipped = ReadonlyMap<bigint, Obstacle | 'fixed_macs' | 'doubtful'>;
 
-const OF_STRANGER = { pin: 'pins', device: 'devices', static_address: 'static_addresses' } as const;
 /** Smaller networks, such as those between two routers, are meant to be full. */
 const MIN_SIZE = 8n;
 /** The cost of looking for a device at one address, or of counting one region, in the units of {@link Steps}. */
@@ -93,15 +92,15 @@ export function* roomIn(network: Network, context: RoomContext): Steps<NetworkRo
   const skipped = yield* skippedIn(network, context);
   yield EXAMINE * (1 + (network.pools?.all.length ?? 0));
 
-  const occupied = occupiedIn(network, context.strangers);
+  const occupied = context.obstacles.occupiedIn(network);
   const whole = countsOf(network, occupied);
   const survey = { network, skipped, occupied, whole, isWatched: !isTiny(network) || context.isInDemand(network) };
-  const pools = network.pools?.all.map((pool) => roomOfRegion(survey, context, pool)) ?? [];
+  const pools = network.pools?.all.map((pool) => roomOfRegion(survey, pool)) ?? [];
 
-  const isWithheld = (offset: bigint) => !['doubtful', 'fixed_macs', undefined].includes(skipped.get(offset));
+  const isWithheld = (offset: bigint) => typeof skipped.get(offset) === 'object';
   const withheld = [...skipped.keys()].filter((offset) => isWithheld(offset) && network.freeSpace.has(offset));
   const lowest = lowestFree(network, (offset) => skipped.has(offset)) ?? lowestFree(network, isWithheld);
-  return Object.assign(roomOfRegion(survey, context, undefined), {
+  return Object.assign(roomOfRegion(survey, undefined), {
     whole,
     pools,
     withheld,
@@ -145,22 +144,16 @@ export function sizeWithoutReservations({ cidr, gateway, settings, origin }: Net
   return new Assignable(cidr, gateway, settings, [], origin).size;
 }
 
-function* skippedIn(network: Network, { space, strangers, candidatesIn }: RoomContext): Steps<Skipped> {
-  const skipped = new Map<bigint, RoomObstacle | 'doubtful' | 'server'>();
+function* skippedIn(network: Network, { space, obstacles, candidatesIn }: RoomContext): Steps<Skipped> {
+  const here = obstacles.in(network);
+  const skipped = new Map<bigint, Obstacle | 'fixed_macs' | 'doubtful'>();
   for (const offset of candidatesIn(network)) {
     yield EXAMINE;
     if (skipped.has(offset) || network.byOffset(offset)) continue;
 
-    const stranger = strangerAt(network, offset, strangers);
-    if (stranger) {
-      skipped.set(offset, OF_STRANGER[stranger]);
-    } else if (strangers.findSuspected(network, { first: offset, last: offset }) !== undefined) {
-      skipped.set(offset, 'doubtful');
-    }
-  }
-
-  for (const offset of serverOffsetsIn(network, strangers)) {
-    if (!network.byOffset(offset) && skipped.get(offset) !== 'static_addresses') skipped.set(offset, 'server');
+    const obstacle = here.withholding(offset);
+    if (obstacle) skipped.set(offset, obstacle);
+    else if (here.findAny({ first: offset, last: offset }) !== undefined) skipped.set(offset, 'doubtful');
   }
 
   const macChoice = macChoiceIn(space, network, { vm_id: '', nic: '' }, undefined, 1n);
@@ -177,7 +170,7 @@ interface Survey extends Pick<NetworkRoom, 'network' | 'whole' | 'isWatched'> {
   readonly occupied: readonly bigint[];
 }
 
-function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkPool | undefined): Room {
+function roomOfRegion(survey: Survey, pool: NetworkPool | undefined): Room {
   const { network, skipped, occupied, whole } = survey;
   const part = pool ?? network.pools?.usual;
   const spans = part?.spans ?? [network.assignable.space];
@@ -190,27 +183,22 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
   // An address that was reserved or excluded while it cools will not become free.
   if (cooling > 0n) cooling -= coolingIn(network, subtractSpans(spans, network.requestable.spans));
 
-  const kept: Partial<Record<RoomObstacle, bigint>> = {};
+  const kept: Partial<Record<RoomCause, bigint>> = {};
   const keptFree: typeof kept = {};
-  let pin: Pin | undefined;
-  for (const [offset, obstacle] of skipped) {
-    if (obstacle === 'doubtful' || !spanAt(spans, offset)) continue;
-    if ((onRequest ?? network.freeSpace).has(offset)) {
-      free--;
-      // Static addresses already count as allocated.
-      if (obstacle !== 'static_addresses' && obstacle !== 'server') {
-        keptFree[obstacle] = (keptFree[obstacle] ?? 0n) + 1n;
-      }
-    } else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) {
-      cooling--;
-    } else {
-      continue;
-    }
+  const examples = new Map<string, Obstacle>();
+  for (const [offset, skip] of skipped) {
+    if (skip === 'doubtful' || !spanAt(spans, offset)) continue;
+    const isFree = (onRequest ?? network.freeSpace).has(offset);
+    if (isFree) free--;
+    else if (network.released?.at(offset) && spanAt(network.requestable.spans, offset)) cooling--;
+    else continue;
 
-    // The server's address is never named as the limit, because the user cannot free it.
-    if (obstacle === 'server') continue;
-    kept[obstacle] = (kept[obstacle] ?? 0n) + 1n;
-    if (obstacle === 'pins') pin ??= strangers.pins?.at(network, offset)[0];
+    const cause = skip === 'fixed_macs' ? skip : obstacleLimitOf(skip.kind);
+    if (cause === undefined) continue;
+    kept[cause] = (kept[cause] ?? 0n) + 1n;
+    // Static addresses already count as allocated.
+    if (isFree && cause !== 'static_addresses') keptFree[cause] = (keptFree[cause] ?? 0n) + 1n;
+    if (skip !== 'fixed_macs') examples.getOrInsert(cause, skip);
   }
 
   const fitsLater = free + cooling;
@@ -219,24 +207,29 @@ function roomOfRegion(survey: Survey, { strangers }: RoomContext, pool: NetworkP
   kept.added_range = added ? network.assignable.sizeOf(added) : 0n;
   kept.cooldown = fitsLater - fits;
   kept.pools = pool ? 0n : whole.available - region.available;
-  const limit = OBSTACLES.find((obstacle) => (kept[obstacle] ?? 0n) > fits) ?? 'addresses';
+  const limit = CAUSES.find((cause) => (kept[cause] ?? 0n) > fits) ?? 'addresses';
 
   keptFree.pools = kept.pools;
-  const [keptBy] = OBSTACLES.filter((each) => keptFree[each]).sort((a, b) => Number(keptFree[b]) - Number(keptFree[a]));
+  const [keptBy] = CAUSES.filter((each) => keptFree[each]).sort((a, b) => Number(keptFree[b]) - Number(keptFree[a]));
 
   // A pool whose addresses are all reserved or excluded only documents them.
   const isExempt = pool && (onRequest !== undefined || region.capacity === 0n || pool === network.pools?.usual);
   const isWatched = survey.isWatched && !isExempt;
-  return { network, pool, fits, outOf: region.capacity, limit, keptBy, pin, fitsLater, region, isWatched };
+  const obstacle = examples.get(limit);
+  return { network, pool, fits, outOf: region.capacity, limit, keptBy, obstacle, fitsLater, region, isWatched };
 }
 
 function limited<R extends Room>(room: R, quotasOf: FindQuotas): R {
-  if (room.network.settings.drain) return { ...room, fits: 0n, limit: 'inactive', isWatched: false };
+  if (room.network.settings.drain) {
+    return { ...room, fits: 0n, limit: 'inactive', obstacle: undefined, isWatched: false };
+  }
 
   let result = room;
   for (const quota of quotasOf(room.network, servingPoolOf(room))) {
     const { kind, size, left } = quota;
-    if (left < result.fits) result = { ...result, fits: left, outOf: size, limit: `${kind}_quota`, quota };
+    if (left < result.fits) {
+      result = { ...result, fits: left, outOf: size, limit: `${kind}_quota`, obstacle: undefined, quota };
+    }
     if (size === 0n) result = { ...result, isWatched: false };
   }
   return result;

@@ -3,8 +3,7 @@ import { spanAt } from '../../../../base/collections/span.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import { shellWord } from '../../../../base/shell-quote.ts';
 import type { Network } from '../../network/network.ts';
-import { describePin, rivalPinAt } from '../../network/pins.ts';
-import { isSameVm } from '../../owner/normalize.ts';
+import type { Obstacle } from '../../network/obstacles.ts';
 import { isOnRequest } from '../../space/assignable.ts';
 import { fixedMacAt } from '../fixed-macs.ts';
 import { refuseOtherThanSubnet } from '../subnet-length.ts';
@@ -16,9 +15,15 @@ import { ofPin } from './pinned.ts';
 
 /**
  * Returns why a request cannot have the address that it wishes for, or undefined if it can. A wish gets only what a demand would get and
- * ippool could also have chosen. If a demand would fail, the result is its error.
+ * ippool could also have chosen. If a demand would fail, the result is its error. An obstacle is returned as it is, because
+ * the caller may not be allowed to learn its names.
  */
-export function whyNotWished(network: Network, wish: bigint, need: Need, now: number): string | PoolError | undefined {
+export function whyNotWished(
+  network: Network,
+  wish: bigint,
+  need: Need,
+  now: number,
+): string | PoolError | Obstacle | undefined {
   const { owner, mac } = need;
   const isReserved = spanAt(reservationsOf(network, need), wish) !== undefined;
   const reserved = reservedAddress(network, need, now);
@@ -32,38 +37,33 @@ export function whyNotWished(network: Network, wish: bigint, need: Need, now: nu
   const ip = network.ipAt(wish);
   try {
     if (network.subnets) refuseOtherThanSubnet(network, network.subnets, { ip });
-    demandedAddress(network, ip, need);
+    demandedAddress(network, ip, { ...need, isForced: true });
   } catch (error) {
     if (error instanceof PoolError) return error;
     throw error;
   }
   const reason = whyNotChosen(network, wish, need, isReserved);
-  return reason && `${ip} ${reason}`;
+  return typeof reason === 'string' ? `${ip} ${reason}` : reason;
 }
 
-function whyNotChosen(network: Network, offset: bigint, need: Need, isReserved: boolean): string | undefined {
-  const { strangers, macChoice, owner } = need;
+function whyNotChosen(
+  network: Network,
+  offset: bigint,
+  need: Need,
+  isReserved: boolean,
+): string | Obstacle | undefined {
+  const { obstacles, applicant, macChoice, owner } = need;
   const span = { first: offset, last: offset };
-  const mac = need.mac ?? undefined;
 
   if (demandIn(span, need) !== undefined) return 'is demanded by another NIC';
   if (macChoice?.findObstacle(span) !== undefined) {
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
   }
-  if (rivalPinAt(strangers?.pins, network, offset, mac)) return `is ${describePin()}`;
-  const listedFor = strangers?.listedFor?.(network, offset);
-  if (listedFor !== undefined && !isSameVm(listedFor, owner.vm_id)) return 'is listed by a host for another VM';
-  if (
-    listedFor === undefined &&
-    (strangers?.findWithheld(network, span, mac) ?? strangers?.configured?.find(network, span)) !== undefined
-  ) {
-    return 'is used by another device';
-  }
 
-  if (isReserved) return undefined;
-  if (strangers?.findSuspected(network, span) !== undefined && strangers.hasSeenOther(network, offset, mac)) {
-    return 'may be used by another device';
-  }
+  // A mere suspicion does not keep a VM from its reserved address.
+  const obstacle = obstacles.blocking('wish', span, applicant);
+  if (isReserved) return obstacle?.kind === 'suspected_device' ? undefined : obstacle;
+  if (obstacle) return obstacle;
 
   const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
   const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;

@@ -99,9 +99,10 @@ export class AddressRemedy {
   }
 
   #allocate({ resource }: Observation<ObservedAddress>, origin: Origin): RemedyChange {
-    const { pool, random, strangers } = this.#options;
-    const spec = { owner: this.#user, ip: resource.ip, attributes: attributesOf(resource) };
-    const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin, strangers);
+    const { pool, random, obstacles } = this.#options;
+    // A provider has seen the address in use, which may be by the very guest that a host lists.
+    const spec = { owner: this.#user, ip: resource.ip, attributes: attributesOf(resource), isForced: true };
+    const events = decideAllocate(pool, this.#network, spec, strategyNamed('lowest', random), origin, obstacles);
     return { events, result: `Allocate ${resource.ip}${spec.owner === NOBODY ? '' : ` to ${spec.owner.vm_id}`}` };
   }
 

@@ -11,14 +11,14 @@ import { scopeOf } from '../../access.ts';
 import type { Handlers } from '../../endpoints.ts';
 import type { HttpLog } from '../../error-handler.ts';
 import { SameMacs } from '../../same-macs.ts';
-import { warnOfStrangers } from '../../stranger-warning.ts';
+import { warnOfObstacles } from '../../obstacle-warning.ts';
 import { Views } from '../../views/view.ts';
 import { hookHostField, readHookCall } from './call.ts';
 import { respondOrders } from './lines.ts';
 import { variablesOf, vmStartOf } from './start.ts';
 import { vmRunRefusalOf, vmRunRequestOf, vmRunVariablesOf } from './vm-run.ts';
 
-interface Services extends Pick<SightingUseCases, 'strangers'> {
+interface Services extends Pick<SightingUseCases, 'observedObstacles'> {
   readonly hooks: Hooks;
   readonly hookAllocations: HookAllocations;
   readonly hookReleases: HookReleases;
@@ -26,7 +26,7 @@ interface Services extends Pick<SightingUseCases, 'strangers'> {
 
 /** The handlers of config/vm-hook.sh and config/vm-run.sh. */
 export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof HOOK_OPERATIONS> {
-  const { hooks, hookAllocations, hookReleases, strangers } = services;
+  const { hooks, hookAllocations, hookReleases, observedObstacles } = services;
   const view = new Views();
 
   return {
@@ -39,7 +39,7 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
       const allocate = () => hookAllocations.allocate(scope, wanted);
       const { results, ...orders } = await hooks.start(scope, call, { ...vm, allocate });
 
-      warnOfStrangers(ctx, strangers, results);
+      warnOfObstacles(ctx, observedObstacles, results);
       new SameMacs(log).add(results).report(ctx);
       if (isVmRun) {
         const warnings = [...(orders.warnings ?? []), ...results.flatMap((result) => result.warnings ?? [])];

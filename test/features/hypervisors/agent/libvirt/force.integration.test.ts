@@ -214,7 +214,7 @@ describe('a guest that was forced without the service', { concurrency: true }, (
     const restored_at = (await admin.hosts.get('hv3')).restored_at ?? assert.fail();
     const addresses = [{ vm_id: uuidOf(3), vrf: 'default', ip: IP, mac: macOf(3) }];
     await admin.hosts.report('hv3', { bindings, disputed: { restored_at, addresses } });
-    await assert.rejects(claim(), { code: 'agents_pending', message: /the host hv3 disagree about 10\.9\.0\.2/ });
+    await assert.rejects(claim(), { code: 'agents_pending', message: /10\.9\.0\.2 is disputed by hv3/ });
 
     await admin.hosts.report('hv3', { bindings, recovered_from: restored_at });
     assert.equal((await claim()).vm.host, 'hv2');

@@ -6,11 +6,18 @@ import { isSighted, LAPSE_MS } from '../../observed/agents.ts';
 import type { Observation, ObservedAddress } from '../../observed/resource.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { describePin, type Pins, rivalPinAt } from '../../../core/pool/network/pins.ts';
-import type { FindCandidates, Strangers } from '../../../core/pool/network/strangers.ts';
+import type { Pins } from '../../../core/pool/network/pins.ts';
+import type {
+  Applicant,
+  FindCandidates,
+  Obstacle,
+  ObstacleLookup,
+  ObstacleSource,
+} from '../../../core/pool/network/obstacles.ts';
 import { type Contradiction, findDoubted } from './doubt.ts';
 import type { SightingOptions } from './options.ts';
-import { type Scope, seesHosts } from '../../../core/engine/scope/scope.ts';
+import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { describeObstacleTo } from '../../../core/engine/wording/obstacles.ts';
 import { observedPins } from './pins.ts';
 import type { Sightings } from './sightings.ts';
 import { isManaged, KEPT_FOR_HOST, spotAt, UNOWNED } from './spot.ts';
@@ -31,8 +38,9 @@ interface Memo {
   doubted?: ReadonlySet<string>;
 }
 
-/** Finds the devices that agents or providers have seen at unallocated addresses. A pin counts as a credible sighting of its MAC. */
-export class ObservedStrangers implements Strangers {
+/** Finds the pins, and the devices that agents or providers have seen at unallocated addresses. */
+export class ObservedObstacles implements ObstacleSource {
+  readonly kinds = ['pin', 'device', 'suspected_device', 'former_device'] as const;
   readonly pins: Pins;
   readonly #options: SightingOptions;
   readonly #sightings: Sightings;
@@ -49,13 +57,23 @@ export class ObservedStrangers implements Strangers {
     this.#neighbors = new ReportedAddresses(options, () => reportsOfProviders(options, 'neighbor'));
   }
 
-  get isEmpty(): boolean {
+  get #isEmpty(): boolean {
     const { observed } = this.#options;
     return !observed.hasAddresses && observed.pins.isEmpty;
   }
 
-  get version(): number {
-    return this.#options.observed.version;
+  /** A sighting lapses without an event, so the version also follows the clock. */
+  get version(): string {
+    const { observed, now } = this.#options;
+    return `${observed.version} ${this.#isEmpty ? '' : Math.floor(now() / MEMO_MS)}`;
+  }
+
+  in(network: Network): ObstacleLookup | undefined {
+    if (this.#isEmpty) return undefined;
+    return {
+      within: (span) => checkedOffsetsOf(span).flatMap((offset) => this.#obstaclesAt(network, offset)),
+      findAny: (span) => this.#findSuspected(network, span),
+    };
   }
 
   *candidates(): Steps<FindCandidates> {
@@ -63,10 +81,9 @@ export class ObservedStrangers implements Strangers {
     return (network) => reportedIn(network).map(({ value }) => value - network.origin);
   }
 
-  findSuspected(network: Network, span: Span): bigint | undefined {
+  #findSuspected(network: Network, span: Span): bigint | undefined {
     const { suspected } = this.#memoOf(network);
-    const found = findLast(
-      span,
+    const found = checkedOffsetsOf(span).find(
       (offset) =>
         suspected.has(offset) || this.#at(network, offset).length > 0 || this.pins.at(network, offset).length > 0,
     );
@@ -75,42 +92,49 @@ export class ObservedStrangers implements Strangers {
     return suspected.gap(found) - 1n;
   }
 
-  findWithheld(network: Network, span: Span, mac: string | undefined): bigint | undefined {
-    return findLast(
-      span,
-      (offset) =>
-        rivalPinAt(this.pins, network, offset, mac) !== undefined ||
-        this.#credibleAt(network, offset).some(({ resource }) => mac === undefined || resource.mac !== mac),
-    );
-  }
-
-  hasOtherMac(network: Network, offset: bigint, mac: string): boolean {
-    return this.#credibleAt(network, offset).some(({ resource }) => (resource.mac ?? mac) !== mac);
-  }
-
-  hasSeenOther(network: Network, offset: bigint, mac: string | undefined): boolean {
-    // Also check the sightings from the time when the address was held. Any MAC counted as expected then, so `#at` leaves them out.
+  /** Returns the obstacles at an address, the firmest first. */
+  #obstaclesAt(network: Network, offset: bigint): Obstacle[] {
+    const seen = this.#at(network, offset);
+    const credible = seen.filter((each) => this.#isCredible(network, each));
+    // While an address is held, any MAC counts as expected, so `#at` leaves these out.
     const sighted = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
     const whileHeld = sighted.filter(({ resource }) => resource.tags.tenure === KEPT_FOR_HOST);
-    return [...this.#at(network, offset), ...whileHeld].some(({ resource }) => (resource.mac ?? mac) !== mac);
+
+    const pin = this.#pinAt(network, offset);
+    return [
+      ...(pin ? [pin] : []),
+      ...credible.map((each) => deviceOf('device', offset, each)),
+      // A doubtful sighting without a MAC may be of any guest, so it only makes ippool prefer other addresses.
+      ...seen
+        .filter((each) => !credible.includes(each) && each.resource.mac)
+        .map((each) => deviceOf('suspected_device', offset, each)),
+      ...whileHeld.map((each) => deviceOf('former_device', offset, each)),
+    ];
+  }
+
+  /** Several hosts may pin one address. It then suits the MAC of any of those pins. */
+  #pinAt(network: Network, offset: bigint): Obstacle | undefined {
+    const pins = this.pins.at(network, offset);
+    const isOf = ({ mac }: Applicant) => mac !== undefined && pins.some((pin) => pin.mac === mac);
+    return pins[0] && { kind: 'pin', offset, host: pins[0].host, isOf };
   }
 
   /** The warning for an allocation whose address another device was using while it was free, or is pinned to. */
   warningFor(
     scope: Scope,
-    { network, allocation: { offset, last, attributes, allocated_at } }: LocatedAllocation,
+    { network, allocation: { offset, last, vm_id, attributes, allocated_at } }: LocatedAllocation,
   ): string | undefined {
-    if (this.isEmpty) return undefined;
-    const pin = rivalPinAt(this.pins, network, offset, attributes.mac);
-    if (pin) {
-      return `${pin.ip} is ${describePin(seesHosts(scope) ? pin : undefined)}. Unless this allocation is for that client, remove that entry, or choose another address`;
+    if (this.#isEmpty) return undefined;
+    const pin = this.#pinAt(network, offset);
+    if (pin && !pin.isOf?.({ vm_id, mac: attributes.mac })) {
+      return `${network.ipAt(offset)} is ${describeObstacleTo(scope, pin)}. Unless this allocation is for that client, remove that entry, or choose another address`;
     }
     const { observed, now } = this.#options;
     const isRival = (each: Observation<ObservedAddress>) =>
       (attributes.mac === undefined || each.resource.mac !== attributes.mac) &&
       observed.lastSeen(each) <= allocated_at &&
       observed.lastSeen(each) > now() - LAPSE_MS;
-    const found = findLast({ first: offset, last }, (each) => this.#at(network, each).some(isRival));
+    const found = checkedOffsetsOf({ first: offset, last }).find((each) => this.#at(network, each).some(isRival));
     const rival = found === undefined ? undefined : this.#at(network, found).find(isRival);
     if (!rival) return undefined;
     const { ip, mac = 'a device' } = rival.resource;
@@ -129,14 +153,14 @@ export class ObservedStrangers implements Strangers {
       );
   }
 
-  #credibleAt(network: Network, offset: bigint): Observation<ObservedAddress>[] {
+  #isCredible(network: Network, observation: Observation<ObservedAddress>): boolean {
     const { observed, ownerChanges, now } = this.#options;
-    return this.#at(network, offset).filter((each) => {
-      // A device that was seen before the address became free is only suspected until it answers again.
-      if (isSighted(each) && each.resource.tags.tenure !== UNOWNED) return false;
-      const changedAt = isSighted(each) ? 0 : ownerChanges.lastAt(network.vrf, each.resource.ip);
-      return observed.lastSeen(each) > Math.max(changedAt, now() - LAPSE_MS) && !this.#isDoubted(network, each);
-    });
+    // A device that was seen before the address became free is only suspected until it answers again.
+    if (isSighted(observation) && observation.resource.tags.tenure !== UNOWNED) return false;
+    const changedAt = isSighted(observation) ? 0 : ownerChanges.lastAt(network.vrf, observation.resource.ip);
+    return (
+      observed.lastSeen(observation) > Math.max(changedAt, now() - LAPSE_MS) && !this.#isDoubted(network, observation)
+    );
   }
 
   #isDoubted(network: Network, observation: Observation<ObservedAddress>): boolean {
@@ -189,9 +213,17 @@ function* reportsOfProviders(
   }
 }
 
-function findLast({ first, last }: Span, isMatch: (offset: bigint) => boolean): bigint | undefined {
+function deviceOf(
+  kind: Obstacle['kind'],
+  offset: bigint,
+  { resource: { mac } }: Observation<ObservedAddress>,
+): Obstacle {
+  return { kind, offset, mac, isOf: (applicant) => (mac && applicant.mac ? mac === applicant.mac : undefined) };
+}
+
+/** Yields the last offset first, so that a search can skip as far as possible. */
+function* checkedOffsetsOf({ first, last }: Span): Generator<bigint, undefined> {
   for (let offset = last - first < MAX_CHECKED ? last : first + MAX_CHECKED - 1n; offset >= first; offset--) {
-    if (isMatch(offset)) return offset;
+    yield offset;
   }
-  return undefined;
 }
