@@ -2,7 +2,7 @@
 // Ends the process if this Node.js is too old for ippool. It uses only syntax that Node 12, which Ubuntu 22.04 ships, can parse.
 
 /** @type {string} */
-// eslint-disable-next-line @typescript-eslint/no-require-imports -- bin.cjs must load this file synchronously.
+// oxlint-disable-next-line typescript/no-require-imports -- bin.cjs must load this file synchronously.
 const needed = require('../package.json').engines.node.replace('>=', '');
 
 /** @param {string} version @returns {number} */

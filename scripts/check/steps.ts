@@ -9,18 +9,13 @@ export interface Step {
 
 const PACKAGES = /^package(?:-lock)?\.json$/;
 const CODE = /\.(?:tsx?|[cm]?js)$/;
-const TYPED_CODE = /^(?:src|scripts|examples)\/.*\.tsx?$/s;
 const EXTENDED_TEST = /^test\/.*\.extended\.test\.ts$/s;
 const TSCONFIG = /(?:^|\/)tsconfig\.json$/;
 const FORMAT_CONFIG = /(?:^|\/)\.(?:prettier[^/]*|editorconfig|gitignore)$/;
-const ESLINT_CONFIG = /^(?:eslint\.config|scripts\/lint\/rules)\.js$/;
-const OXLINT_CONFIG = /(?:^|\/)\.(?:oxlintrc\.json|gitignore)$/;
+const LINT_CONFIG = /(?:^|\/)\.(?:oxlintrc\.json|gitignore)$|^scripts\/lint\/rules\.js$/;
 const IMPORTS_CONFIG = /^(?:\.dependency-cruiser|scripts\/lint\/layers)\.js$/;
 /** Prettier and dependency-cruiser would take such a name for a pattern, so they get the whole folder instead. */
 const LIKE_GLOB = /[!*?|()[\]{}\\\n]/;
-
-/** The cache that `npm run lint` uses. */
-const ESLINT_CACHE = ['--cache', '--cache-strategy=content', '--cache-location=node_modules/.cache/eslint'];
 
 /** Returns the checks that a change of these paths needs, the quickest first. */
 export function stepsFor(root: string, paths: readonly string[]): Step[] {
@@ -40,8 +35,8 @@ export function stepsFor(root: string, paths: readonly string[]): Step[] {
     ['prettier', '--check', '--cache', '--log-level=warn', '--ignore-unknown'],
     touches(FORMAT_CONFIG, LIKE_GLOB) ? ['.'] : changed(/./),
   );
-  add('lint', ['eslint', ...ESLINT_CACHE, '--no-warn-ignored'], touches(ESLINT_CONFIG) ? ['.'] : changed(CODE));
-  add('typed lint', ['oxlint'], touches(OXLINT_CONFIG, TSCONFIG) ? ['.'] : changed(TYPED_CODE));
+  // All changed files may be ones that the linter ignores.
+  add('lint', ['oxlint', '--no-error-on-unmatched-pattern'], touches(LINT_CONFIG, TSCONFIG) ? ['.'] : changed(CODE));
   add('imports', ['depcruise'], touches(IMPORTS_CONFIG, LIKE_GLOB) ? ['src'] : changed(/^src\/.*\.tsx?$/));
   // A change can cause a type error or an unused export in any other file, so these two read all files, and rely on their caches.
   if (touches(CODE, TSCONFIG)) steps.push({ name: 'types', command: ['npm', 'run', '--silent', 'typecheck'] });

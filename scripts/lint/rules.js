@@ -1,5 +1,5 @@
-// ESLint rules for src/. Each has its own name, so that eslint.config.js can exempt other files from each: the options of
-// `no-restricted-syntax` are replaced as a whole. Selectors: https://eslint.org/docs/latest/extend/selectors
+// The project's own rules, as a plugin for oxlint. Each has its own name, so that .oxlintrc.json can exempt other files from each.
+// The syntax of selectors: https://github.com/estools/esquery
 
 /** A rule that reports every node that matches one of the selectors. */
 function forbid(message, ...selectors) {
@@ -12,6 +12,9 @@ function forbid(message, ...selectors) {
 const member = (object, name) =>
   `MemberExpression[object.name="${object}"]:matches([property.name="${name}"], [property.value="${name}"])`;
 const identifier = (pattern) => `:not(ImportSpecifier) > Identifier[name=/^(?:${pattern})$/]`;
+
+/** An array literal whose elements are all written out. */
+const TUPLE = 'ArrayExpression:not(:has(> SpreadElement))';
 
 const TOP_LEVEL = ':matches(Program, Program > ExportNamedDeclaration) > VariableDeclaration';
 /** A value that outlives every call, unless it has a type of its own. */
@@ -46,7 +49,24 @@ function isWrittenTo(name) {
   return (type === 'AssignmentExpression' && left === node) || type === 'UpdateExpression' || operator === 'delete';
 }
 
-export const rules = {
+const rules = {
+  'no-tuple-declaration': forbid(
+    'Declare each variable in a statement of its own.',
+    `VariableDeclarator[id.type=ArrayPattern] > ${TUPLE}`,
+    `VariableDeclarator[id.type=ArrayPattern] > TSAsExpression > ${TUPLE}`,
+  ),
+  'no-tuple-assignment': forbid(
+    'Assign each variable in a statement of its own. For a real swap, disable this rule on that line.',
+    `AssignmentExpression[left.type=ArrayPattern] > ${TUPLE}`,
+  ),
+  'no-literal-spread': forbid(
+    'Write the members out, instead of spreading a literal.',
+    ':matches(SpreadElement, JSXSpreadAttribute) > :matches(ObjectExpression, ArrayExpression)',
+  ),
+  'no-floating-assert': forbid(
+    'Await fc.assert, or the test ends before the property has been checked.',
+    'ExpressionStatement > CallExpression[callee.object.name=fc][callee.property.name=assert]',
+  ),
   'no-environment': forbid('Only config/environment.ts reads the environment.', member('process', 'env')),
   'no-date-now': forbid('Take the clock as a parameter.', member('Date', 'now')),
   'no-new-date': forbid('Take the clock as a parameter.', 'NewExpression[callee.name="Date"][arguments.length=0]'),
@@ -83,3 +103,5 @@ export const rules = {
     }),
   },
 };
+
+export default { meta: { name: 'ippool' }, rules };

@@ -44,7 +44,7 @@ export class Addresses {
   /** Releases the VM's addresses. With `ifExists`, the result is undefined if the VM has no address left. */
   release(vmId: string, options?: InNetwork & ReleaseConditions & MustExist): Promise<Released>;
   release(vmId: string, options: InNetwork & ReleaseConditions & IfExists): Promise<Released | undefined>;
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- see MustExist
+  // oxlint-disable-next-line typescript/unified-signatures -- see MustExist
   release(vmId: string, options?: InNetwork & ReleaseConditions): Promise<Released>;
   release(
     vmId: string,

@@ -213,7 +213,7 @@ export class VmsClient {
   /** Releases all addresses of a VM, and returns the VM as it was. With `ifExists`, the result is undefined if it has no address. */
   delete(vmId: string, options?: DeleteOptions & MustExist): Promise<DeletedVm>;
   delete(vmId: string, options: DeleteOptions & IfExists): Promise<DeletedVm | undefined>;
-  // eslint-disable-next-line @typescript-eslint/unified-signatures -- see MustExist
+  // oxlint-disable-next-line typescript/unified-signatures -- see MustExist
   delete(vmId: string, options?: DeleteOptions): Promise<DeletedVm>;
   delete(vmId: string, options?: DeleteOptions & (IfExists | MustExist)): Promise<DeletedVm | undefined> {
     // A caller in JavaScript may pass null.

@@ -331,7 +331,7 @@ const GROUPS = {
     },
   },
   Integrations: {
-    // eslint-disable-next-line ippool/no-console -- the name of a setting
+    // oxlint-disable-next-line ippool/no-console -- the name of a setting
     console: {
       parser: PARSERS.switch,
       fallback: 'on',

@@ -12,7 +12,6 @@ const CONFIGS = [
   '.gitignore',
   '.oxlintrc.json',
   '.prettierrc.json',
-  'eslint.config.js',
   'package.json',
   'scripts/lint/layers.js',
   'scripts/lint/rules.js',
@@ -52,6 +51,13 @@ describe('npm run check', () => {
     assert.equal(check('--since', 'unknown').status, 2);
   });
 
+  it('npm run check passes if the only changed file is one that the linter ignores', (t) => {
+    const { write, check } = makeProject(t);
+    write({ 'test/run.mjs': 'const unused = 1;\n' });
+    const { status, output } = check();
+    assert.equal(status, 0, output);
+  });
+
   it('cached results of a successful npm run check do not hide the errors of a later faulty change', (t) => {
     const { write, check } = makeProject(t);
     write({ 'src/base/net/size.ts': 'export const SIZE = 2;\n', '--version.js': '', 'a; $HOME.json': '{}\n' });
@@ -66,7 +72,7 @@ describe('npm run check', () => {
     });
     const { status, output } = check();
     assert.equal(status, 1);
-    assert.match(output, /^Failed: format, lint, typed lint, imports, types, unused code, tests$/m);
+    assert.match(output, /^Failed: format, lint, imports, types, unused code, tests$/m);
     for (const finding of [
       '[warn] src/base/net/[ä]',
       'no-date-now',

@@ -12,7 +12,7 @@ const FILES = Object.fromEntries(
 describe('the steps of npm run check', () => {
   for (const [path, names] of Object.entries({
     'README.md': ['format', 'tests'],
-    'src/http/a.ts': ['format', 'lint', 'typed lint', 'imports', 'types', 'unused code', 'tests'],
+    'src/http/a.ts': ['format', 'lint', 'imports', 'types', 'unused code', 'tests'],
     'test/http/a.test.ts': ['format', 'lint', 'types', 'unused code', 'tests'],
     'src/http/deleted.ts': ['types', 'unused code', 'tests'],
     'link.json': ['tests'],
@@ -31,13 +31,12 @@ describe('the steps of npm run check', () => {
     '.prettierrc.json': ['format'],
     '.prettierignore': ['format'],
     '!a.json': ['format', 'imports'],
-    'eslint.config.js': ['lint'],
     'scripts/lint/rules.js': ['lint'],
-    '.oxlintrc.json': ['typed lint'],
-    'src/web/tsconfig.json': ['typed lint'],
+    '.oxlintrc.json': ['lint'],
+    'src/web/tsconfig.json': ['lint'],
     '.dependency-cruiser.js': ['imports'],
     'scripts/lint/layers.js': ['imports'],
-    'package-lock.json': ['format', 'lint', 'typed lint', 'imports'],
+    'package-lock.json': ['format', 'lint', 'imports'],
   })) {
     it(`npm run check runs ${names.join(', ')} on all files when ${path} changes`, (t) => {
       const steps = stepsFor(makeRepository(t, FILES).root, [path, 'src/http/a.ts']);

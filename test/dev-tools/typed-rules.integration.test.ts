@@ -1,14 +1,8 @@
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { readFileSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, it, type TestContext } from 'node:test';
-import { fileURLToPath } from 'node:url';
-import tseslint from 'typescript-eslint';
-import { makeRepository } from './repository.ts';
-
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const CONFIGS = ['.oxlintrc.json', 'package.json', 'tsconfig.json', 'src/web/tsconfig.json'];
+import { readFileSync } from 'node:fs';
+import { describe, it } from 'node:test';
+import { parse } from 'jsonc-parser';
+import { lint } from './oxlint.ts';
 
 const VIOLATIONS = {
   'await-thenable': 'await 1',
@@ -59,36 +53,13 @@ const VIOLATIONS = {
   'use-unknown-in-catch-callback-variable': 'Promise.resolve().catch((error) => {})',
 };
 
-/** The rules of `strictTypeChecked` that oxlint does not have. */
-const UNAVAILABLE = ['no-unsafe-in', 'no-unused-destructure-type-properties'];
-
-/** Runs oxlint on these files, and returns `FILE: SEVERITY RULE` for each finding. */
-function lint(t: TestContext, files: Record<string, string>): string[] {
-  const configs = Object.fromEntries(CONFIGS.map((path) => [path, readFileSync(join(ROOT, path), 'utf8')]));
-  const { root } = makeRepository(t, { ...configs, ...files });
-  symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
-  const args = ['node_modules/.bin/oxlint', '--format=json'];
-  const { stdout } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' });
-  const { diagnostics } = JSON.parse(stdout) as { diagnostics: Record<string, string>[] };
-  return diagnostics.map(({ filename, severity, code = 'comment' }) => `${filename}: ${severity} ${code}`).sort();
-}
-
 describe('the lint rules that need types', () => {
-  it("the linter's test has a sample violation for every type-aware rule of typescript-eslint's strictTypeChecked that oxlint has", () => {
-    const rules = tseslint.configs.strictTypeCheckedOnly
-      .flatMap((config) => Object.keys(config.rules ?? {}))
-      .flatMap((name) => name.split('@typescript-eslint/').slice(1));
-    assert.deepEqual([...Object.keys(VIOLATIONS), ...UNAVAILABLE].sort(), rules.sort());
-  });
-
-  it('oxlint has none of the rules that are listed as unavailable', () => {
-    const args = ['node_modules/.bin/oxlint', '--rules', '--format=json'];
-    const { stdout } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' });
-    const available = (JSON.parse(stdout) as { value: string }[]).map(({ value }) => value);
-    assert.ok(available.includes('await-thenable'));
+  it("the linter's test has a sample violation for every type-aware rule in .oxlintrc.json", () => {
+    const { overrides } = parse(readFileSync(new URL('../../.oxlintrc.json', import.meta.url), 'utf8'));
+    const { rules } = overrides.find((override) => 'typescript/await-thenable' in override.rules);
     assert.deepEqual(
-      UNAVAILABLE.filter((rule) => available.includes(rule)),
-      [],
+      Object.keys(rules),
+      Object.keys(VIOLATIONS).map((rule) => `typescript/${rule}`),
     );
   });
 
@@ -101,12 +72,11 @@ describe('the lint rules that need types', () => {
     assert.deepEqual(missed, []);
   });
 
-  it('the type-aware linter obeys its disable comments, warns of unused ones, and ignores test files and ESLint comments', (t) => {
+  it('the type-aware linter obeys its disable comments, warns of unused ones, and ignores test files', (t) => {
     const comment = '// oxlint-disable-next-line typescript/only-throw-error -- a reason\n';
     const findings = lint(t, {
       'src/used.ts': `${comment}throw 1`,
       'src/unused.ts': `${comment}throw new Error()`,
-      'src/eslint.ts': '// eslint-disable-next-line ippool/no-random\nMath.random()',
       'test/a.ts': 'throw 1',
     });
     assert.deepEqual(findings, ['src/unused.ts: warning comment']);

@@ -122,7 +122,7 @@ function join(w0: number, w1: number, w2: number, w3: number): bigint {
 }
 
 /** Scratch space to convert one address. Every read follows a complete write. */
-// eslint-disable-next-line ippool/no-module-state, ippool/no-module-write -- shifts take 1.5 to 3 times as long
+// oxlint-disable-next-line ippool/no-module-state, ippool/no-module-write -- shifts take 1.5 to 3 times as long
 const memory = new DataView(new ArrayBuffer(16));
 
 /** The number of groups from a position to the end; a dotted quad counts as two. Does not validate the groups. */

@@ -52,7 +52,7 @@ export class DefaultNetwork {
 
   /** The network that has `default` as its ID, or else as its name. In a tenant's VRF, that name is only the tenant's own default. */
   get network(): Network | undefined {
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- there is no caller: these are the operator's settings
+    // oxlint-disable-next-line ippool/no-unfiltered-lookup -- there is no caller: these are the operator's settings
     const named = this.#pool.labelled(DEFAULT_NETWORK_ID);
     return this.#pool.find(DEFAULT_NETWORK_ID) ?? named.find((each) => this.#isShared(each));
   }

@@ -6,7 +6,7 @@ import type { PoolError } from '../../../src/base/errors.ts';
 import { RAISED_LIMITS } from '../../support/limit.ts';
 import { Patches } from './patches.ts';
 
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- responses of about a hundred routes
+// oxlint-disable-next-line typescript/no-explicit-any -- responses of about a hundred routes
 export type Json = any;
 
 export interface Call {

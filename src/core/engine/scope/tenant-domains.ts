@@ -31,7 +31,7 @@ function refuseOverlap({ pool, tenants }: CoreState, id: string, vrf = DEFAULT_V
   const tenant = tenants.nameOf({ id, vrf });
   const own = new Set<string>();
   const foreign = new Set<string>();
-  // eslint-disable-next-line ippool/no-unfiltered-vrf -- a domain must not overlap those of hidden networks either
+  // oxlint-disable-next-line ippool/no-unfiltered-vrf -- a domain must not overlap those of hidden networks either
   for (const network of pool.inVrf(vrf)) {
     const each = dnsName(network.settings.meta?.domain);
     if (each !== undefined) (tenants.nameOf(network) === tenant ? own : foreign).add(each);

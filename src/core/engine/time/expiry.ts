@@ -40,7 +40,7 @@ export class Expiry {
   /** Returns the networks in which a lease or a reservation may have expired. */
   dueNetworks(): Iterable<Network> {
     const { pool, now } = this.#options;
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- leases expire for all tenants, and no caller sees this list
+    // oxlint-disable-next-line ippool/no-unfiltered-lookup -- leases expire for all tenants, and no caller sees this list
     return pool.timed.at(now());
   }
 

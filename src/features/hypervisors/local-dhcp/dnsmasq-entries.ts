@@ -99,7 +99,7 @@ export class DnsmasqEntries {
 
   #rebuild(): void {
     const { pool, vrf, renumberings, tenants } = this.#options;
-    // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
+    // oxlint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf).filter((network) => this.#isToServe(network));
     this.#sharedMacs.clear();
     this.#served = new ServedNetworks(networks, renumberings);

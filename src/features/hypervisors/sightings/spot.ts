@@ -20,7 +20,7 @@ export interface Spot {
 }
 
 export function findSpot(pool: AddressSpace, vrf: string, ip: string): Spot | undefined {
-  // eslint-disable-next-line ippool/no-unfiltered-lookup -- a report is limited to its host's networks, and drift is filtered when it is shown
+  // oxlint-disable-next-line ippool/no-unfiltered-lookup -- a report is limited to its host's networks, and drift is filtered when it is shown
   const [network] = pool.networksAt(ip, vrf);
   const offset = network?.offsetOf(ip);
   return network && offset !== undefined ? spotAt(network, offset) : undefined;

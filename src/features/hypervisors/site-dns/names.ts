@@ -93,7 +93,7 @@ export class ZoneNames {
   /** Yields every address that has a name or should have one. It yields undefined for a skipped address, so that the caller can pause. */
   *#all(): Generator<string | undefined> {
     const { pool, vrf, renumberings } = this.#options;
-    // eslint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
+    // oxlint-disable-next-line ippool/no-unfiltered-vrf -- there is no caller: the operator has chosen this VRF
     const networks = pool.inVrf(vrf);
     const named = networks.filter((network) => domainOf(network) !== undefined);
     this.#domains = new DnsDomains(named.map((network) => this.#nameSpaceOf(network)));
@@ -163,7 +163,7 @@ export class ZoneNames {
   }
 
   #networkAt(ip: string): Network | undefined {
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- as above
+    // oxlint-disable-next-line ippool/no-unfiltered-lookup -- as above
     return this.#options.pool.networksAt(ip, this.#options.vrf)[0];
   }
 

@@ -21,7 +21,7 @@ export function refuseSecondDefault(
     if (event.type !== 'network_added' && event.type !== 'network_updated') continue;
     if (event.name !== DEFAULT_NETWORK_ID || pool.find(event.network)?.settings.name === event.name) continue;
 
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- hidden networks need this protection too, and the error conceals them
+    // oxlint-disable-next-line ippool/no-unfiltered-lookup -- hidden networks need this protection too, and the error conceals them
     const namesakes = pool.labelled(event.name);
     const rivals = [undefined, tenants.ownerOf(event.vrf ?? DEFAULT_VRF)];
     for (const owner of rivals) {

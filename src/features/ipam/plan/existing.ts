@@ -82,7 +82,7 @@ export class ExistingBlocks {
       const { name, cidr } = part.requirement;
       const label = name ?? (cidr && formatCidr(cidr));
       if (label === undefined) anonymous.push(part);
-      // eslint-disable-next-line ippool/no-unfiltered-lookup -- `take` skips the blocks that the caller may not see
+      // oxlint-disable-next-line ippool/no-unfiltered-lookup -- `take` skips the blocks that the caller may not see
       else take(part, [...this.#pool.labelled(label, this.#vrf), ...this.#pool.tree.labelled(label, this.#vrf)]);
     }
     for (const part of anonymous) take(part, this.#byRef.get(part.requirement.ref));

@@ -223,7 +223,7 @@ export class RestoreNetworks {
     const { pool } = this.#options;
     if (cidr) refuseContainers(pool, { id, vrf, name, cidr });
 
-    // eslint-disable-next-line ippool/no-unfiltered-lookup -- a name must not conflict with that of any tenant's network
+    // oxlint-disable-next-line ippool/no-unfiltered-lookup -- a name must not conflict with that of any tenant's network
     const named = (space: AddressSpace, label: string) => space.labelled(label);
     for (const other of [...named(pool, id), ...named(this.#added, id)]) {
       if (replaced.includes(other) || other.settings.name !== id) continue;
