@@ -30,13 +30,13 @@ stage() {
     status=124
   fi
   # The test runner ends with several lists.
-  list_in "$log" 'Not installed\|Not reached \|Retried once\|Flaky:' >>"$scratch/warnings"
+  list_in "$log" 'Not installed\|Retried once\|Flaky:' >>"$scratch/warnings"
   if [ "$status" -ne 0 ] && [ -e "$scratch/finished" ]; then
     result=' (stopped)'
   elif [ "$status" -ne 0 ]; then
     result=' FAILED'
     [ $((SECONDS - started)) -lt "$limit" ] || result=' FAILED (out of time)'
-    { echo "$1$result" && list_in "$log" 'Tests failed\.'; } >>"$scratch/failures"
+    { echo "$1$result" && list_in "$log" 'Not reached \|Tests failed\.'; } >>"$scratch/failures"
     stop_stages
   fi
   printf '%5d s  %s%s\n' $((SECONDS - started)) "$1" "$result" | tee -a "$scratch/times"

@@ -387,7 +387,7 @@ main() {
   [ "${#absent[@]}" -eq 0 ] || printf '\nNot installed: %s. The tests that need it are left out.\n\n' "${absent[*]}"
   [ "${#failures[@]}" -eq 0 ] ||
     fail "could not install: ${failures[*]}. Everything else is installed. Correct the errors above, and run this script again."
-  echo "The programs for ${paths[*]:-the tests} are installed. Their cache is $cache."
+  echo "The programs for the tests are installed. Their cache is $cache."
 }
 
 if [ "${BASH_SOURCE[0]}" = "$0" ]; then main "$@"; fi

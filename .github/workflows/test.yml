@@ -21,7 +21,7 @@ env:
   IPPOOL_DEBIAN_ARCHIVE: ${{ vars.IPPOOL_DEBIAN_ARCHIVE }}
 
 jobs:
-  # The parts of .ci/run, side by side.
+  # The parts of .ci/run, side by side. A tag also runs the tests in test/runner/release-only.txt.
   quick:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
     strategy:
@@ -49,7 +49,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: bash .ci/run ${{ matrix.part }}
+      - run: bash .ci/run ${{ github.ref_type == 'tag' && 'release' || '' }} ${{ matrix.part }}
       # A flaky test leaves its logs and folders too, although the job passes. An artifact cannot hold every file name, so they are packed.
       - &pack
         id: pack

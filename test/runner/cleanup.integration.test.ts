@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { missingTools } from '../support/programs/tools.ts';
 import { until } from '../support/until.ts';
-import { Fixture, INTEGRATION } from './fixture.ts';
+import { FAILS, Fixture, INTEGRATION } from './fixture.ts';
 
 /** Leaves folders and processes behind. Each process can be traced to the test in one way only. */
 const LITTERS = `import { execSync, spawn } from 'node:child_process';
@@ -60,6 +60,16 @@ describe('the test runner leaves nothing behind', { skip: missingTools({ setsid:
       assert.match((await fixture.run([...INTEGRATION, '--resume'])).stdout, /^1 of 2 files have passed already/m);
     });
   }
+
+  it('the test runner lists a test that has failed, even if the run is interrupted before its file ends', async (t) => {
+    // The reporter needs a turn of the event loop, which the last test blocks.
+    const yields = `it('yields', () => new Promise(setImmediate));`;
+    const fixture = new Fixture(t, { 'a.integration.test.ts': FAILS + yields + HANGS });
+    const { child, ended } = fixture.start(INTEGRATION);
+    await until(() => existsSync(join(fixture.folder, 'pids')));
+    child.kill();
+    assert.match((await ended).stderr, /a\.integration\.test\.ts: a suite > fails$/m);
+  });
 
   it('the test runner leaves nothing behind after a file that exceeds its time limit', async (t) => {
     const fixture = new Fixture(t, { 'a.integration.test.ts': HANGS });

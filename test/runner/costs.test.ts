@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { costOf, limitOf, readCosts, saveCosts, totalOf } from './costs.ts';
+import { RELEASE_ONLY } from './release-only.ts';
 import { filesOf, TIERS } from './tiers.ts';
 
-/** With more, `.ci/run` cannot reach every file on two cores. */
-const MAX_CPU_MINUTES = 117;
+/** At this cost, `.ci/run` takes about an hour on two cores, which leaves a margin for slower machines. */
+const MAX_CPU_MINUTES = 85;
 
 describe('the costs of the test files', () => {
   it("the test runner's table of recorded durations (costs.json) lists only test files that exist", () => {
@@ -17,9 +18,11 @@ describe('the costs of the test files', () => {
     assert.deepEqual(missing, [], `Rename or remove these in test/runner/costs.json: ${missing.join(' ')}`);
   });
 
-  it(`all test files together cost at most ${MAX_CPU_MINUTES} CPU minutes at quick size`, () => {
+  it(`the test files of CI together cost at most ${MAX_CPU_MINUTES} CPU minutes at quick size`, () => {
     const costs = readCosts().quick;
-    const files = TIERS.flatMap((tier) => filesOf(tier, 'quick', ['test']));
+    const files = TIERS.flatMap((tier) => filesOf(tier, 'quick', ['test'])).filter(
+      (file) => !RELEASE_ONLY.includes(file),
+    );
     const minutes = totalOf(files.map((file) => costOf(costs, file))).cpu / 60;
     assert.ok(minutes <= MAX_CPU_MINUTES, `They cost ${minutes.toFixed(1)}. See "CI" in test/README.md.`);
   });

@@ -181,7 +181,7 @@ describe('the test runner', () => {
     ['--tier', 'slow'],
     ['--size', 'huge'],
     ['--shard', '3/2'],
-    ['--budget', 'soon'],
+    ['--timeout', 'soon'],
   ]) {
     it(`the test runner rejects ${args.join(' ')}`, async (t) => {
       const { status, stderr } = await new Fixture(t, {}).run(args);

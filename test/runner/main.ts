@@ -4,12 +4,11 @@ import { rmSync } from 'node:fs';
 import { availableParallelism, constants, tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { SEED } from '../faults/random.ts';
-import { Budget } from './budget.ts';
 import { fillCompileCache } from './compile-cache.ts';
 import { saveCosts } from './costs.ts';
 import { forgetEvidence } from './evidence.ts';
 import { type Options, parseOptions, USAGE } from './options.ts';
-import { type Batch, isSecondAttempt, plan } from './plan.ts';
+import { type Batch, plan } from './plan.ts';
 import { Results } from './results.ts';
 import { Retries } from './retries.ts';
 import { capacityOf, schedule } from './schedule.ts';
@@ -45,10 +44,9 @@ if (!tasks.every(({ file }) => needsOnlyNode(file))) fillCompileCache();
 const ended = new Map<string, Attempt>();
 const retries = new Retries();
 const capacity = capacityOf(availableParallelism());
-const budget = new Budget(options.budgetSeconds, signal);
-const batches = plan(tasks, capacity.minProcesses, options.budgetSeconds * capacity.cores);
+const batches = plan(tasks, capacity.minProcesses);
 const shared = makeFolder(tmpdir());
-await schedule(batches, capacity, { run: runBatch, isCanceled: (batch) => signalFor(batch).aborted });
+await schedule(batches, capacity, { run: runBatch, signal });
 if (options.savesCosts) saveCosts(options.size, results.passed());
 process.exitCode = conclude([...ended.values()]);
 rmSync(shared, { recursive: true, force: true });
@@ -63,11 +61,6 @@ function optionsOrExit(): Options {
   }
 }
 
-/** The budget stops neither an essential file nor a second attempt, which decides whether a failure stands. */
-function signalFor([task]: Batch): AbortSignal {
-  return task!.isEssential || isSecondAttempt(task!) ? signal : budget.signal;
-}
-
 /** @returns the batches that must still run */
 async function runBatch(batch: Batch): Promise<Batch[]> {
   const again: Batch[] = [];
@@ -79,12 +72,11 @@ async function runBatch(batch: Batch): Promise<Batch[]> {
     results.add({ file: task.file, status, cpu, elapsed });
     const retry = status === 'failed' && !signal.aborted ? retries.after(attempt) : undefined;
     if (retry) again.push([retry]);
-    if (retry?.repeatedAfter) budget.setAside(retry.cost.elapsed);
     const label = retry ? 'RETRY' : status === 'failed' ? 'FAILED' : status;
     const progress = `${ended.size}/${tasks.length}`.padStart(7);
     print(formatFile(attempt, label, progress, options.isVerbose));
   };
-  const supervision = { shared, signal: signalFor(batch), onEnd };
+  const supervision = { shared, signal, onEnd };
   // An error of the runner itself stops the run in the usual way, so that the other processes do not stay behind.
   const rest = await supervise(batch, supervision).catch((error: unknown) => (interruption.abort(error), []));
   return rest.length > 0 ? [...again, rest] : again;
@@ -99,9 +91,6 @@ function conclude(attempts: readonly Attempt[]): number {
   print(formatRetries(attempts));
 
   const failures = attempts.flatMap((attempt) => failuresOf(attempt).map((text) => `${attempt.task.file}: ${text}`));
-  if (process.env.GITHUB_REF_TYPE === 'tag') {
-    failures.push(...left.map((file) => `${file}: not reached, but a release must run every file`));
-  }
   process.stderr.write(formatList(`Tests failed. Set IPPOOL_SEED=${SEED} to repeat this run.`, failures));
   const isEmpty =
     tasks.length === chosen.length &&

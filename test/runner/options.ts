@@ -7,8 +7,6 @@ export const USAGE = `Usage: node test/run.mjs [OPTION]... [FILE|FOLDER]...
   --size ${SIZES.join('|')}    the default is full for the fault tier, and otherwise quick
   --shard I/N          run the Ith of N parts of equal cost
   --resume             run only the files that failed or have not run yet
-  --budget MINUTES     stop the unfinished files after this time, and list them as not reached
-  --essential          run the essential files first, and whatever the budget
   --timeout MINUTES    the time limit for each file, instead of one derived from its cost
   --verbose            print the output of files that pass too, as in a run of one file
   --times              print the CPU time and the elapsed time of each file
@@ -21,9 +19,6 @@ export interface Options {
   /** The index counts from 1. */
   readonly shard: { readonly index: number; readonly count: number };
   readonly resumes: boolean;
-  /** Infinity without a budget. */
-  readonly budgetSeconds: number;
-  readonly runsEssentialFirst: boolean;
   readonly timeoutSeconds: number | undefined;
   readonly isVerbose: boolean;
   readonly printsTimes: boolean;
@@ -44,8 +39,6 @@ export function parseOptions(args: string[]): Options {
       size: { type: 'string' },
       shard: { type: 'string', default: '1/1' },
       resume: { type: 'boolean', default: false },
-      budget: { type: 'string' },
-      essential: { type: 'boolean', default: false },
       timeout: { type: 'string' },
       verbose: { type: 'boolean', default: false },
       times: { type: 'boolean', default: false },
@@ -62,9 +55,7 @@ export function parseOptions(args: string[]): Options {
     size,
     shard: parseShard(values.shard),
     resumes: values.resume,
-    budgetSeconds: parseMinutes('--budget', values.budget) ?? Infinity,
-    runsEssentialFirst: values.essential,
-    timeoutSeconds: parseMinutes('--timeout', values.timeout),
+    timeoutSeconds: parseTimeout(values.timeout),
     isVerbose: values.verbose || files.length === 1,
     printsTimes: values.times,
     savesCosts: values['save-costs'],
@@ -84,8 +75,8 @@ function parseShard(text: string): Options['shard'] {
 }
 
 /** @returns seconds */
-function parseMinutes(flag: string, text: string | undefined): number | undefined {
+function parseTimeout(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
-  if (!/^\d+(\.\d+)?$/.test(text)) throw new Error(`${flag} "${text}" is invalid. Give minutes, such as 20 or 0.5.`);
+  if (!/^\d+(\.\d+)?$/.test(text)) throw new Error(`--timeout "${text}" is invalid. Give minutes, such as 20 or 0.5.`);
   return Number(text) * 60;
 }

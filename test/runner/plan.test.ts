@@ -12,7 +12,6 @@ const task = (file: string, more: Partial<Task> = {}): Task => ({
   ...busy(1),
   limit: 1,
   kind: undefined,
-  isEssential: false,
   ...more,
 });
 const filesIn = (batches: readonly Batch[]) => batches.map((batch) => batch.map(({ file }) => file));
@@ -72,51 +71,26 @@ describe('the plan of a run', () => {
     );
   });
 
-  it('the test runner starts with the test files listed as essential, even if others are longer', () => {
-    const files = ['test/web/tour.integration.test.ts', 'test/faults/lock.integration.test.ts'];
-    const order = (...flags: string[]) => filesIn(plan(tasksOf(parseOptions([...flags, ...files])), 2)).flat();
-    assert.deepEqual(order(), files);
-    assert.deepEqual(order('--essential'), files.toReversed());
-  });
-
   const seconds = { a: 10, b: 20, c: 30, d: 200, e: 300 };
   const tasks = Object.entries(seconds).map(([name, cost]) => task(`${name}.faults.test.ts`, busy(cost)));
   const initials = (batches: readonly Batch[]) => batches.map(([first]) => first!.file[0]).join('');
-
-  it('the test runner starts the longest files first if the budget is ample', () => {
-    assert.equal(initials(plan(tasks, 2, 1000)), 'edcba');
-  });
-
-  it('the test runner leaves the dearest files for the end if the budget may not suffice', () => {
-    assert.equal(initials(plan(tasks, 2, 600)), 'dcbae');
-    assert.equal(initials(plan(tasks, 2, 100)), 'cbade');
-  });
-
-  it('the test runner starts the longest of the dear files first if they all fit by their costs', () => {
-    const essential = task('x.faults.test.ts', { ...busy(1400), isEssential: true });
-    assert.equal(initials(plan([...tasks, essential], 2, 2000)), 'xcbaed');
-  });
-
-  it('the test runner counts an essential file against the budget, but never leaves it for the end', () => {
-    const essential = task('x.faults.test.ts', { ...busy(500), isEssential: true });
-    assert.equal(initials(plan([...tasks, essential], 2, 1000)), 'xcbade');
-  });
 
   it('the test runner does not end with VM and cluster tests alone, which would leave the cores partly idle', () => {
     const heavy = tasks.map(
       (light) => ({ ...light, file: `${light.file[0]!.toUpperCase()}.faults.test.ts`, kind: 'guest' }) as const,
     );
     assert.equal(initials(plan([...tasks, ...heavy], 2)), 'EDCBAedcba');
-    assert.equal(initials(plan([...tasks, ...heavy], 2, 1200)), 'DCBAEdcbae');
   });
 });
 
 describe('the schedule', () => {
   /** On two cores. The files end in the order in which they have started. @returns the files that ran whenever one started */
-  async function run(tasks: readonly Task[], { isIdle = false, canceled = '' } = {}): Promise<string[]> {
+  async function run(tasks: readonly Task[], { isIdle = false, interruptedAt = '' } = {}): Promise<string[]> {
     const running = new Set<string>();
     const seen = [] as string[];
+    const interruption = new AbortController();
     const start = async ([first]: Batch) => {
+      if (first!.file === interruptedAt) interruption.abort();
       seen.push([...running.add(first!.file)].join(''));
       await turn();
       running.delete(first!.file);
@@ -124,11 +98,7 @@ describe('the schedule', () => {
     };
     const staysIdle = () => new Promise<boolean>((resolve) => isIdle && resolve(true));
     const batches = tasks.map((each) => [each]);
-    await schedule(
-      batches,
-      { ...capacityOf(2), staysIdle },
-      { run: start, isCanceled: ([first]) => first!.file === canceled },
-    );
+    await schedule(batches, { ...capacityOf(2), staysIdle }, { run: start, signal: interruption.signal });
     return seen;
   }
   const tasksFor = (files: string, more?: Partial<Task>) => [...files].map((file) => task(file, more));
@@ -165,7 +135,7 @@ describe('the schedule', () => {
     assert.deepEqual(await run(tasks, { isIdle: true }), ['a', 'ab', 'R', 'S']);
   });
 
-  it('the test scheduler skips a test file that is canceled before it starts, and runs the remaining files', async () => {
-    assert.deepEqual(await run(tasksFor('ab'), { canceled: 'a' }), ['b']);
+  it('the test scheduler starts no more test files after an interruption', async () => {
+    assert.deepEqual(await run(tasksFor('abc'), { interruptedAt: 'b' }), ['a', 'ab']);
   });
 });

@@ -21,8 +21,8 @@ export interface Capacity {
 export interface Work {
   /** Resolves with the files that must still run. */
   readonly run: (batch: Batch) => Promise<Batch[]>;
-  /** Whether a batch may no longer start. */
-  readonly isCanceled: (batch: Batch) => boolean;
+  /** After it has aborted, no batch starts. */
+  readonly signal: AbortSignal;
 }
 
 export function capacityOf(cores: number): Capacity {
@@ -44,7 +44,7 @@ export async function schedule(batches: readonly Batch[], capacity: Capacity, wo
   let waiting = batches;
   let isIdle = false;
   for (;;) {
-    waiting = waiting.filter((batch) => !work.isCanceled(batch));
+    if (work.signal.aborted) waiting = [];
     const others = [...running.keys()];
     const next = nextOf(waiting, others, capacity);
     if (next !== undefined && (isIdle || fits(next, others, capacity))) {

@@ -46,11 +46,18 @@ describe(
       assert.deepEqual([status, failures], [1, 'beside FAILED\n']);
     });
 
-    it('CI passes, with warnings at the end, if some test files were flaky or were skipped for lack of time', async () => {
-      const lists = String.raw`Not reached (1):\n  a.test.ts\n\nFlaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
+    it('CI passes, with warnings at the end, if some test files were flaky', async () => {
+      const lists = String.raw`Flaky: passed alone:\n  b.test.ts: b\n\ntotals\n`;
       const { status, stdout } = await run(`stage tests 1 printf '${lists}'`);
-      const warnings = '  Not reached (1):\n    a.test.ts\n  Flaky: passed alone:\n    b.test.ts: b\n';
+      const warnings = '  Flaky: passed alone:\n    b.test.ts: b\n';
       assert.deepEqual([status, stdout.split('== Warnings\n')[1]], [0, warnings]);
+    });
+
+    it('a CI stage that is cut off fails even if it exits with 0, and lists the test files that it did not finish', async () => {
+      // The stage signals its own `timeout`, as the timer would.
+      const stops = String.raw`trap "printf \"Not reached (1):\n  a.test.ts\n\"; exit 0" TERM; kill -ALRM $PPID; while :; do sleep 1; done`;
+      const { status, failures } = await run(`stage tests 10 sh -c '${stops}'`);
+      assert.deepEqual([status, failures], [1, 'tests FAILED\n  Not reached (1):\n    a.test.ts\n']);
     });
 
     it('CI stages end at the hard time limit', async () => {

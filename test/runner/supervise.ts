@@ -17,7 +17,7 @@ import type { Tally } from './reporter.ts';
 import { Scratch } from './scratch.ts';
 
 /** A longer timer would fire at once. */
-export const MAX_TIMER_MS = 2 ** 31 - 1;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** What happened in one run of a file. */
 export interface Attempt extends Tally, Cost {

@@ -1,5 +1,4 @@
 import { costOf, limitOf, readCosts } from './costs.ts';
-import { isEssential } from './essential.ts';
 import { kindOf } from './kinds.ts';
 import type { Options } from './options.ts';
 import { deal, type Task } from './plan.ts';
@@ -8,7 +7,7 @@ import { deal, type Task } from './plan.ts';
 const EXTENDING_VARIABLES = ['IPPOOL_ROUNDS', 'IPPOOL_RUNS', 'IPPOOL_CUTS'];
 
 /** The files of the chosen shard. */
-export function tasksOf({ files, size, shard, timeoutSeconds, runsEssentialFirst }: Options): Task[] {
+export function tasksOf({ files, size, shard, timeoutSeconds }: Options): Task[] {
   const costs = readCosts()[size];
   const isExtended = EXTENDING_VARIABLES.some((name) => name in process.env);
   const tasks = files.map((file): Task => ({
@@ -16,7 +15,6 @@ export function tasksOf({ files, size, shard, timeoutSeconds, runsEssentialFirst
     cost: costOf(costs, file),
     limit: timeoutSeconds ?? (isExtended ? Infinity : limitOf(costs, size, file)),
     kind: kindOf(file),
-    isEssential: runsEssentialFirst && isEssential(file),
   }));
   return deal(tasks, shard.count, 'cpu')[shard.index - 1]!;
 }

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { ESSENTIAL, isEssential } from './essential.ts';
 import { kindOf, MODULES } from './kinds.ts';
 import { filesOf, needsOnlyNode, type Size, type Tier, tierOf } from './tiers.ts';
 
@@ -27,31 +26,9 @@ describe('the tiers', () => {
     assert.throws(() => names('default', 'quick', join(folder, 'missing')), /missing does not exist/);
   });
 
-  it('a file named *.extended.test.ts is left out of npm test, but always runs in CI', () => {
+  it('a file named *.extended.test.ts is left out of npm test, but needs only Node', () => {
     const file = 'test/new/a.extended.test.ts';
-    assert.deepEqual([tierOf(file), needsOnlyNode(file), isEssential(file)], ['integration', true, true]);
-  });
-});
-
-describe('the essential tests', () => {
-  it('the test runner treats fault-injection and compatibility tests as essential, so CI never skips them for lack of time', () => {
-    assert.ok(isEssential('test/faults/kill.faults.test.ts'));
-    assert.ok(isEssential('test/compatibility/hook.integration.test.ts'));
-    assert.ok(!isEssential('test/faults-elsewhere/a.faults.test.ts'));
-  });
-
-  it('CI always runs a test that installs the package on a host with real systemd', () => {
-    const files = filesOf('integration', 'quick', ['test/real-host']).filter(isEssential);
-    assert.ok(files.some((file) => readFileSync(file, 'utf8').includes('sharedPackage()')));
-  });
-
-  it('every entry in the list of tests that CI must always run matches an existing test file', () => {
-    const files = (['integration', 'faults'] as const).flatMap((tier) => filesOf(tier, 'quick', ['test']));
-    const long = files.filter((file) => !needsOnlyNode(file));
-    assert.deepEqual(
-      ESSENTIAL.filter((start) => !long.some((file) => file.startsWith(start))),
-      [],
-    );
+    assert.deepEqual([tierOf(file), needsOnlyNode(file)], ['integration', true]);
   });
 });
 

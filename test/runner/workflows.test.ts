@@ -27,6 +27,11 @@ describe('the workflows', () => {
     for (const [name, job] of Object.entries(release)) assert.ok(followsTests(job), name);
   });
 
+  it('the CI workflows run the tests for a release on a tag, and only there', () => {
+    const step = test.quick?.steps?.find(({ run }) => run?.includes('.ci/run'));
+    assert.equal(step?.run, "bash .ci/run ${{ github.ref_type == 'tag' && 'release' || '' }} ${{ matrix.part }}");
+  });
+
   it('the CI workflows and the Docker image use the Node.js version that package.json requires', () => {
     const required = `node:${oldestNode()}-bookworm`;
     assert.equal(/^ARG BASE=(.*)$/m.exec(read('Dockerfile'))?.[1], `${required}-slim`);
