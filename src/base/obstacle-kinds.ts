@@ -20,6 +20,7 @@ export interface ObstacleRules {
   readonly choice?: Passage;
   /** The owner gets back the address that it has released. */
   readonly previous?: Passage;
+  /** The request, or a pin for its MAC, prefers the address. */
   readonly wish?: Passage;
   /** A request names the address, and is not forced. */
   readonly demand?: Passage;
@@ -41,7 +42,7 @@ const askWhy = ({ guest = 'VM' }: ObstacleFacts): [string, string] => [
   `ippool why ${shellWord(guest)}`,
 ];
 
-/** If several kinds fill a network, messages name the first. */
+/** If several kinds limit the room in a network, `limited_by` names the first. */
 const ROWS = {
   running_guest: {
     choice: 'nobody',
@@ -109,10 +110,8 @@ const ROWS = {
   },
   // The reservation is not committed yet.
   imported_reservation: { choice: 'nobody', is: () => 'reserved by this import' },
-  // The sighting is old or doubtful.
-  suspected_device: { wish: 'own', is: () => 'possibly used by an unknown device' },
-  // The device may have been the guest for which the address was held.
-  former_device: { is: () => 'an address at which a device was seen while it was held' },
+  // The sighting is old or doubtful, so ippool only prefers other addresses.
+  suspected_device: { is: () => 'possibly used by an unknown device' },
 } as const satisfies Record<string, ObstacleRow>;
 
 export type ObstacleKind = keyof typeof ROWS;

@@ -84,13 +84,13 @@ const CAUSES: Record<string, Cause> = {
   },
   pins: {
     fill: ({ pin }) => pin(ALL),
-    says: /dnsmasq pin/,
+    says: /is pinned to a client/,
     advises: /^virsh net-update NETWORK delete .*10\.1\.0\.1'/,
     cure: ({ pin }) => pin(ALL.slice(1)),
   },
   'unknown devices': {
     fill: ({ lease }) => lease(ALL),
-    says: /unknown devices/,
+    says: /is used by an unknown device/,
     advises: /drift list -n/,
     cure: ({ lease }) => lease([]),
   },

@@ -26,6 +26,7 @@ import type { AllocationResult, RequestedAllocation, RequestPart } from './reque
 import { admitStart } from './starts.ts';
 import { decideWishes } from './wishes.ts';
 import type { Core } from '../engine/core.ts';
+import { refuseRecord } from '../engine/wording/obstacles.ts';
 
 /** The outcome of one request in a bulk allocation: its result, or its error. */
 export type AllocationOutcome = AllocationResult | { readonly error: PoolError };
@@ -42,7 +43,7 @@ export function partOf(
   nics?: RequestedNics,
 ): RequestPart {
   if (request.inReservation) requireOverrideAccess(scope, 'in_reservation');
-  if (request.isForced) requireOverrideAccess(scope, 'force');
+  if (request.isForced && !request.isRepair) requireOverrideAccess(scope, 'force');
   const { network, isForwarded } = forwarding.resolve(scope, request, (each) => allocationFor(each, request, nics));
   const stored = withStoredNic(network, request, nics);
   const { host } = scope;
@@ -92,7 +93,7 @@ export function decidePart(
   refuseOtherHost(core, requested, origin.at);
   const kept = requested.request.keepsExisting ? decideKept(core, requested, origin) : undefined;
   const decision = kept ?? decideAdmitted(core, requested, mac, origin);
-  if (!decision.result.created) core.obstacles.refuseRecord(decision.result);
+  if (!decision.result.created) refuseRecord(core.obstacles, requested.scope ?? {}, decision.result);
   return decision;
 }
 

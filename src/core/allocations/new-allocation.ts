@@ -33,8 +33,7 @@ function ofDemand(
   scope: Scope | undefined,
 ): string | undefined {
   const { offset: first, last, vm_id, attributes } = allocation;
-  const listed = obstacles.in(network).within({ first, last }, 'running_guest', 'listed_vm');
-  const rival = listed.find((obstacle) => !obstacle.isOf?.({ vm_id, linked_uuid: attributes.linked_uuid }));
+  const rival = obstacles.in(network).listedForOther({ first, last }, { vm_id, linked_uuid: attributes.linked_uuid });
   if (!rival) return undefined;
   return `${network.ipAt(rival.offset)} is ${describeObstacleTo(scope ?? {}, rival)}. Unless that list is outdated, choose another address`;
 }

@@ -16,6 +16,8 @@ export interface FactSource {
   /** The tenant and the networks to which the token is limited. They tell apart senders that use the same host name. */
   readonly limits: string;
   readonly seesAllNetworks: boolean;
+  /** Whether the token, or its tenant, has a quota on addresses. */
+  readonly hasQuota: boolean;
   /** Whether the token may speak for the whole host. A tenant can send any host's name. */
   readonly speaksForHost: boolean;
   /** Tells the timers of one host apart, such as two that cover different networks. Empty for a complete list without filters. */
@@ -111,9 +113,15 @@ export function statesAddress(fact: ListFact | undefined): boolean {
   return fact?.says === 'runs' || fact?.says === 'has';
 }
 
+/** Whether a host's latest list says that a guest runs with a fixed address. A floating one is meant to leave a running guest. */
+export function showsRunningGuest({ says, isFloating, source }: ListFact): boolean {
+  return says === 'runs' && !isFloating && !source.isSuperseded;
+}
+
 /** Whether a fact keeps its address from other VMs; see withheld.ts. */
-export function withholdsAddress({ withheldFor, says, problem, isFloating }: ListFact): boolean {
-  return withheldFor !== undefined || (says === 'runs' && problem?.code === 'address_taken' && !isFloating);
+export function withholdsAddress(fact: ListFact): boolean {
+  const { withheldFor, problem, source } = fact;
+  return withheldFor !== undefined || (problem !== undefined && showsRunningGuest(fact) && !source.hasQuota);
 }
 
 /** Whether the host's previous list has said `runs` too. A single list may have been overtaken by a deletion or a migration. */

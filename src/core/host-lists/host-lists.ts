@@ -332,6 +332,7 @@ export class HostLists {
       host,
       limits: limitsKeyOf(scope),
       seesAllNetworks: (scope.networks ?? scope.tenant) === undefined,
+      hasQuota: this.#context.core.quotas.limitsCaller(scope),
       speaksForHost: seesHosts(scope),
       filters: isComplete && filters.every((each) => each === undefined) ? '' : JSON.stringify([isComplete, filters]),
       number: ++this.#received,

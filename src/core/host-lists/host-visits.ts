@@ -24,7 +24,6 @@ import type { ListFact } from './facts.ts';
 import type { HostNotes } from './host-notes.ts';
 import type { HostWait } from './host-wait.ts';
 import type { ReceivedList } from './list.ts';
-import { LISTED_KINDS } from './withheld.ts';
 
 /** What a script says about itself and its folder. */
 export interface VisitRequest {
@@ -166,8 +165,7 @@ export class HostVisits {
 
     this.#wait.refuseChoice(network, scope);
     const span = { first: allocation.offset, last: allocation.offset };
-    const listed = this.#core.obstacles.in(network).within(span, ...LISTED_KINDS);
-    return listed.some((obstacle) => !obstacle.isOf?.(allocation));
+    return this.#core.obstacles.in(network).listedForOther(span, allocation) !== undefined;
   }
 
   /** Judges the notes in the entries of a list or an offer. Call it before the repairs. */
@@ -298,9 +296,11 @@ function decideHeard(reporter: HostReporter, reported: readonly RosterDispute[],
   return reporterEvent({ ...reporter, disputed: disputed.length > 0 ? disputed : undefined }, 'heard', origin);
 }
 
-/** Returns the address of an entry that another allocation has kept from coming back. */
+/** Returns the address of an entry that another allocation, a reservation, or another guest has kept from coming back. */
 function disputeOf({ networkId, ip, vm_id, problem, withheldFor }: ListFact): RosterDispute | undefined {
-  const isBlocked = problem?.code === 'address_taken' || (problem !== undefined && withheldFor !== undefined);
+  const isBlocked =
+    problem !== undefined &&
+    (['address_taken', 'address_reserved'].includes(problem.code) || withheldFor !== undefined);
   return isBlocked && networkId !== undefined ? { network: networkId, ip, vm_id } : undefined;
 }
 

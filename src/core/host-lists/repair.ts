@@ -223,6 +223,8 @@ function requestFor({ id }: Network, entry: ListEntry, host: string, now: number
 
   // The VM has kept its address if that was excluded, or left the ranges, after the allocation.
   const terms = { isRepair: true, outsideRanges: true, inExclusion: true };
+  // If two guests already run with one address, recording one of them reports the conflict.
+  const isForced = entry.isRunning;
   const { attributes, ...block } = entry.details();
   const report = attributes.host === null ? undefined : { host };
   return {
@@ -233,6 +235,7 @@ function requestFor({ id }: Network, entry: ListEntry, host: string, now: number
     ip,
     ttl,
     report,
+    isForced,
     ...terms,
   };
 }

@@ -1,13 +1,13 @@
 /*
- * A listed address that cannot be recorded yet is withheld from other VMs in five cases:
+ * An address that a host lists, but that cannot be recorded yet, is withheld from other VMs. That holds for every running guest, unless
+ * the list's token or tenant has a quota, which the list could otherwise exceed. It always holds in four cases:
  *
  * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).
- * - The guest runs, but another owner has the address, and may release it at any time.
  * - A clean-up frees the address from another owner, and the next list is yet to bring it back (release.ts).
  * - An offered address is cooling down after another owner's release (repair.ts). This case ends with the cool-down.
  *
- * The other cases rest on an allocation, which justifies only one address. Otherwise a list could block a pool past its quota.
+ * The first three rest on an allocation, which justifies only one address.
  *
  * These facts last an hour. What a host reports after a loss is also stored in the roster, because it may not call again for months.
  */
@@ -15,7 +15,7 @@ import { parseAddress } from '../../base/net/address.ts';
 import type { Network } from '../pool/network/network.ts';
 import { isApplicantsVm, type Obstacle, type ObstacleSource } from '../pool/network/obstacles.ts';
 import type { Roster } from '../roster/roster.ts';
-import { FOR_COOLDOWN, type ListFact, withholdsAddress } from './facts.ts';
+import { FOR_COOLDOWN, type ListFact, showsRunningGuest, withholdsAddress } from './facts.ts';
 import type { ListMemory } from './memory.ts';
 
 /** A VM for which a host has listed an address. */
@@ -29,14 +29,12 @@ interface Listing {
 /** By the network's ID, and then by the value of the address. */
 type ListingIndex = Map<string | undefined, Map<bigint, Listing[]>>;
 
-export const LISTED_KINDS = ['running_guest', 'listed_vm'] as const;
-
 /** The addresses that hosts have listed for VMs, but that the pool does not record for them. */
 export function listedObstacles(memory: ListMemory, roster: Roster): ObstacleSource {
   let cached: { version: number; index: ListingIndex } = { version: 0, index: new Map() };
 
   return {
-    kinds: LISTED_KINDS,
+    kinds: ['running_guest', 'listed_vm'],
     get version() {
       return memory.version + roster.version;
     },
@@ -66,19 +64,18 @@ function obstacleOf({ cooldown }: Network, offset: bigint, { vm_id, host, fact }
   const hasEnded = fact && (fact.withheldFor === FOR_COOLDOWN ? !cooldown.at(offset) : !withholdsAddress(fact));
   if (hasEnded) return undefined;
 
-  // A floating address is meant to leave a running guest.
-  const isRunning = fact?.says === 'runs' && !fact.isFloating && !fact.source.isSuperseded;
-  const kind = isRunning ? 'running_guest' : 'listed_vm';
+  const kind = fact && showsRunningGuest(fact) ? 'running_guest' : 'listed_vm';
   return { kind, offset, host: host || undefined, guest: vm_id, isOf: (applicant) => isApplicantsVm(applicant, vm_id) };
 }
 
 function indexOf(facts: readonly ListFact[], roster: Roster): ListingIndex {
   // If several addresses rest on one allocation, that of a running guest wins, and that of an offer loses.
-  const justified = new Map<string, ListFact>();
+  const justified = new Map<ListFact | string, ListFact>();
   for (const fact of facts) {
-    const basis = fact.withheldFor === undefined || fact.withheldFor === FOR_COOLDOWN ? fact.key : fact.withheldFor;
+    const { withheldFor = FOR_COOLDOWN, source } = fact;
+    const basis = withheldFor === FOR_COOLDOWN || (showsRunningGuest(fact) && !source.hasQuota) ? fact : withheldFor;
     const rival = justified.get(basis);
-    if (!rival || (rival.says !== 'runs' && fact.source.kind !== 'offer')) justified.set(basis, fact);
+    if (!rival || (!showsRunningGuest(rival) && source.kind !== 'offer')) justified.set(basis, fact);
   }
 
   const index: ListingIndex = new Map();

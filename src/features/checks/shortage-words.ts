@@ -85,7 +85,7 @@ function causeOf(
   if (obstacle) {
     const remedy = obstacleRemedyOf(network, obstacle);
     const reason = describeObstacle(seesSite ? obstacle : { kind: obstacle.kind });
-    const cause = `${network.ipAt(obstacle.offset)} is ${reason}`;
+    const cause = `the rest are withheld: ${network.ipAt(obstacle.offset)} is ${reason}`;
     return remedy ? [cause, ofSite(...remedy)] : [cause];
   }
 

@@ -4,7 +4,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { HOUR_MS } from '../../../src/base/time-units.ts';
 import { Client } from '../../../src/client/client.ts';
 import { ippool } from '../../cli/in-process.ts';
-import { start } from './site.ts';
+import { codesOf, start } from './site.ts';
 
 const IP = '10.9.0.6';
 const REASON = /10\.9\.0\.6 is listed by hv1 for its running guest a\b/;
@@ -111,6 +111,65 @@ describe('a free address that a host lists for a running guest', () => {
     await send([{ vm_id: 'e', ip: IP, running: true }], { host: 'hv2' });
     assert.deepEqual(await owners(), ['a 10.9.0.2', `e ${IP}`]);
     assert.equal((await alarms()).length, 1);
+  });
+
+  it("another host's entry of a stopped VM does not take the address", async (t) => {
+    const { owners, send } = await startListed(t);
+    assert.deepEqual(codesOf(await send([{ vm_id: 'e', ip: IP }], { host: 'hv2' })), [`${IP} address_reserved`]);
+    assert.deepEqual(await owners(), ['a 10.9.0.2']);
+  });
+
+  it('a reservation of one address does not open a range with a second guest', async (t) => {
+    const { admin, allocate, demand, send } = await startListed(t);
+    await allocate('b');
+    await send([
+      { vm_id: 'b', ip: '10.9.0.5', running: true },
+      { vm_id: 'a', ip: IP, running: true },
+    ]);
+    await admin.networks.reserve('lan', { range: '10.9.0.5', vm_id: 'e', reason: 'mail' });
+    await assert.rejects(demand('e', { ip: '10.9.0.5', count: 2 }), { code: 'address_reserved' });
+  });
+
+  it('an import records the address for a row without a VM, and refuses it to another VM', async (t) => {
+    const { admin, owners } = await startListed(t);
+    const row = { network: 'lan', ip: IP, hostname: 'a' };
+    await admin.import({ allocations: [{ ...row, vm_id: 'e' }] }).catch(() => undefined);
+    assert.deepEqual(await owners(), ['a 10.9.0.2']);
+    await admin.import({ allocations: [row] });
+    assert.deepEqual(await owners(), ['a 10.9.0.2', `null ${IP}`]);
+  });
+
+  it('the guests of two hosts with one ID both keep their addresses', async (t) => {
+    const { demand, send } = await startListed(t);
+    await send([{ vm_id: 'a', ip: '10.9.0.5', running: true }], { host: 'hv2' });
+    for (const ip of ['10.9.0.5', IP]) await assert.rejects(demand('e', { ip }), { code: 'address_reserved' });
+  });
+
+  it('a token with a quota keeps no more addresses from others than it has allocations', async (t) => {
+    const { admin, clientWith, allocate, send } = await start(t);
+    const { secret } = await admin.tokens.create({ name: 'hv1', role: 'allocator', own: true, addresses: 1 });
+    await allocate('a');
+    const live = [
+      ['a', 3],
+      ['a', 4],
+      ['x', 5],
+    ].map(([vm_id, last]) => ({ vm_id, ip: `10.9.0.${last}`, running: true }));
+    await send(live, {}, clientWith(secret));
+    assert.deepEqual(
+      [(await allocate('b', { host: 'hv2' })).ip, (await allocate('c', { host: 'hv2' })).ip],
+      ['10.9.0.4', '10.9.0.5'],
+    );
+  });
+
+  it('a corrected list protects the address although a refused list had it too', async (t) => {
+    const { admin, clientWith, allocate, send } = await start(t);
+    const client = clientWith((await admin.tokens.create({ name: 'timer', role: 'operator', addresses: 9 })).secret);
+    for (const vm of ['a', 'c']) await allocate(vm, { host: 'hv2' });
+    await allocate('b');
+    const listed = { vm_id: 'a', ip: IP, running: true };
+    await assert.rejects(send([listed, 'c'], {}, client), { code: 'unsafe_reconcile' });
+    await send([listed, 'b'], {}, client);
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'e', ip: IP }), { status: 409 });
   });
 
   it('the refusal ends when the host no longer lists the address, or after an hour', async (t) => {

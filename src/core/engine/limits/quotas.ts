@@ -47,6 +47,12 @@ export class Quotas {
     return limited.length === 0 ? [] : [...new Set(limited.map(subjectOf))];
   }
 
+  /** Whether a caller's token or tenant may have only some of a network's addresses. */
+  limitsCaller(scope: Scope): boolean {
+    const tenant = scope.tenant === undefined ? undefined : this.#tokens.tenants.find(scope.tenant);
+    return (this.#tokenOf(scope)?.addresses ?? tenant?.addresses) !== undefined;
+  }
+
   /**
    * Checks the quotas, and returns the events to store, in which each allocation names the caller's token if that token has a quota
    * and is not a hypervisor's.

@@ -80,7 +80,7 @@ export interface AllocationSpec {
   readonly isReplacement?: boolean;
   /** Whether the request brings back a lost allocation at `ip`. It is refused if it would change an existing one. */
   readonly isRepair?: boolean;
-  /** Allows `ip` although a host lists it for another guest that runs. A repair needs no force, because its guest has the address too. */
+  /** Allows `ip` although a host lists it for another guest that runs. */
   readonly isForced?: boolean | undefined;
 }
 
@@ -189,7 +189,7 @@ export function needOf(
     pool: spec.pool === undefined ? undefined : resolvePool(network, spec.pool),
     isFloating: floating === true,
     standsFor,
-    isForced: spec.isForced === true || spec.isRepair,
+    isForced: spec.isForced,
     hostsIn: (span) => obstacles?.site.hostsIn(network, span) ?? [],
     obstacles: obstacles?.in(network) ?? new NetworkObstacles([]),
     site: obstacles?.site,

@@ -128,12 +128,6 @@ export class Obstacles {
   againstRecord({ network, allocation: { offset, last, vm_id, attributes } }: LocatedAllocation): Obstacle | undefined {
     return this.in(network).blocking('record', { first: offset, last }, { vm_id, linked_uuid: attributes.linked_uuid });
   }
-
-  /** Call it if a guest is about to use an existing allocation. @throws PoolError `agents_pending` */
-  refuseRecord(located: LocatedAllocation): void {
-    const obstacle = this.againstRecord(located);
-    if (obstacle) throw obstacleError('agents_pending', located.network, obstacle, { vm_id: located.allocation.vm_id });
-  }
 }
 
 interface Consulted {
@@ -176,6 +170,18 @@ export class NetworkObstacles {
   /** Returns what keeps an address from every new VM. */
   withholding(offset: bigint): Obstacle | undefined {
     return this.blocking('choice', { first: offset, last: offset });
+  }
+
+  /** Returns an obstacle that shows that a host lists an address of the span for another VM. */
+  listedForOther(span: Span, applicant: Applicant): Obstacle | undefined {
+    return this.within(span, 'running_guest', 'listed_vm').find((obstacle) => !obstacle.isOf?.(applicant));
+  }
+
+  /** Returns a sighting of a device with another MAC, even an old or doubtful one. */
+  otherDevice(span: Span, applicant: Applicant): Obstacle | undefined {
+    return this.within(span, 'device', 'suspected_device').find(
+      ({ mac }) => mac !== undefined && mac !== applicant.mac,
+    );
   }
 
   /** Returns the obstacles of some kinds. */

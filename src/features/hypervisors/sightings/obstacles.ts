@@ -40,7 +40,7 @@ interface Memo {
 
 /** Finds the pins, and the devices that agents or providers have seen at unallocated addresses. */
 export class ObservedObstacles implements ObstacleSource {
-  readonly kinds = ['pin', 'device', 'suspected_device', 'former_device'] as const;
+  readonly kinds = ['pin', 'device', 'suspected_device'] as const;
   readonly pins: Pins;
   readonly #options: SightingOptions;
   readonly #sightings: Sightings;
@@ -71,7 +71,7 @@ export class ObservedObstacles implements ObstacleSource {
   in(network: Network): ObstacleLookup | undefined {
     if (this.#isEmpty) return undefined;
     return {
-      within: (span) => checkedOffsetsOf(span).flatMap((offset) => this.#obstaclesAt(network, offset)),
+      within: (span) => this.#obstaclesIn(network, span),
       findAny: (span) => this.#findSuspected(network, span),
     };
   }
@@ -92,24 +92,23 @@ export class ObservedObstacles implements ObstacleSource {
     return suspected.gap(found) - 1n;
   }
 
-  /** Returns the obstacles at an address, the firmest first. */
-  #obstaclesAt(network: Network, offset: bigint): Obstacle[] {
-    const seen = this.#at(network, offset);
-    const credible = seen.filter((each) => this.#isCredible(network, each));
-    // While an address is held, any MAC counts as expected, so `#at` leaves these out.
-    const sighted = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
-    const whileHeld = sighted.filter(({ resource }) => resource.tags.tenure === KEPT_FOR_HOST);
+  /** Yields the firmest obstacle of each address first. */
+  *#obstaclesIn(network: Network, span: Span): Generator<Obstacle> {
+    for (const offset of checkedOffsetsOf(span)) {
+      const pin = this.#pinAt(network, offset);
+      if (pin) yield pin;
 
-    const pin = this.#pinAt(network, offset);
-    return [
-      ...(pin ? [pin] : []),
-      ...credible.map((each) => deviceOf('device', offset, each)),
-      // A doubtful sighting without a MAC may be of any guest, so it only makes ippool prefer other addresses.
-      ...seen
-        .filter((each) => !credible.includes(each) && each.resource.mac)
-        .map((each) => deviceOf('suspected_device', offset, each)),
-      ...whileHeld.map((each) => deviceOf('former_device', offset, each)),
-    ];
+      const suspected: Observation<ObservedAddress>[] = [];
+      for (const each of this.#at(network, offset)) {
+        if (this.#isCredible(network, each)) yield deviceOf('device', offset, each);
+        else suspected.push(each);
+      }
+
+      // While an address is held, any MAC counts as expected. So `#at` leaves these out, and they alone keep no choice away.
+      const sighted = this.#options.observed.sightedAt(network.vrf, network.ipAt(offset));
+      const whileHeld = sighted.filter(({ resource }) => resource.tags.tenure === KEPT_FOR_HOST);
+      for (const each of [...suspected, ...whileHeld]) yield deviceOf('suspected_device', offset, each);
+    }
   }
 
   /** Several hosts may pin one address. It then suits the MAC of any of those pins. */

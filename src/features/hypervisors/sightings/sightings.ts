@@ -20,7 +20,7 @@ export interface SeenConflict {
 
 /**
  * Reads the devices that agents have seen on their segments (agent/wire/). These sightings are stored as the resources of one provider.
- * They steer the choice of an address through core/pool/network/strangers.ts, but are not part of the pool's state.
+ * They steer the choice of an address through core/pool/network/obstacles.ts, but are not part of the pool's state.
  *
  * A stranger is an unexpected device at a free address, and a conflict is one at an allocated address. `SightingReports` receives the
  * agents' reports, and `Intake` decides which sightings to store. `ObservedObstacles` answers the allocator's questions, and doubt.ts

@@ -17,6 +17,7 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import type { Network } from '../../../core/pool/network/network.ts';
 import { HOUR_MS } from '../../../base/time-units.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { refuseRecord } from '../../../core/engine/wording/obstacles.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import { addressesOfVm, type Vm, type VmAddress } from './vm.ts';
@@ -53,7 +54,7 @@ export class Attachments {
       marksOf: (current) => markAttached(attachment, current),
       check: (address) => {
         refuseFleeting(address);
-        if (!address.created) this.#options.obstacles.refuseRecord(address);
+        if (!address.created) refuseRecord(this.#options.obstacles, scope, address);
       },
     });
     this.#attaching.add(attachment);

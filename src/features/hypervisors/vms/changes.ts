@@ -18,6 +18,7 @@ import type { Declaration, DeclaredNic } from './declaration.ts';
 import { DeclarationDraft } from './draft.ts';
 import { isStranded, placementOf, refuseReleaseInMigration, refuseReplacementInMigration } from './placement.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
+import { refuseRecord } from '../../../core/engine/wording/obstacles.ts';
 import type { GivenUpAddress, ReplacementAddress, Replacer } from './replacer.ts';
 import { type Slot, SlotMatcher, withPredecessors, withRenamedNics } from './slots.ts';
 import { isSameAllocation, macsOf, type Vm, vmNotFoundError, type VmReference } from './vm.ts';
@@ -88,7 +89,7 @@ export class VmChanges {
         'nics' in request ? { declaration: request } : amend(this.#options, scope, request);
       const check = (address: AllocationResult): void => {
         const isRepeated = !address.created && !kept?.some((each) => isSameAllocation(each, address));
-        if (isRepeated) obstacles.refuseRecord(address);
+        if (isRepeated) refuseRecord(obstacles, scope, address);
       };
       return { ...this.#replacing(scope, declaration, dropped), declaration: { ...declaration, check }, kept };
     };

@@ -23,6 +23,7 @@ import {
 } from '../../../core/engine/queries/sorted-list.ts';
 import type { Transactions } from '../../../core/engine/commit/transactions.ts';
 import type { Visibility } from '../../../core/engine/scope/visibility.ts';
+import { refuseRecord } from '../../../core/engine/wording/obstacles.ts';
 import { SortedWindows, type VmSorting, WINDOW_SIZE } from './sorted-windows.ts';
 import {
   addressesOfVm,
@@ -106,7 +107,7 @@ export class VmDirectory {
   /** As {@link get}, for a caller who will give the addresses to a guest. @throws PoolError also `agents_pending` */
   async getForGuest(scope: Scope, reference: VmReference): Promise<Vm> {
     const vm = await this.get(scope, reference);
-    for (const address of addressesOfVm(vm)) this.#obstacles.refuseRecord(address);
+    for (const address of addressesOfVm(vm)) refuseRecord(this.#obstacles, scope, address);
     return vm;
   }
 

@@ -160,7 +160,18 @@ export class ImportDraft {
     const report = this.#isLinked(network, owner) ? undefined : named;
     const { outsideRanges = true } = row;
     const inReservation = row.inReservation === true || isReservedByImport(network, row);
-    const terms = { owner, isInUse, outsideRanges, inReservation, inExclusion: outsideRanges, report, ...lease };
+    // A row without a VM only documents the address, and may describe the very guest that a host lists there.
+    const isForced = owner.vm_id === '';
+    const terms = {
+      owner,
+      isInUse,
+      isForced,
+      outsideRanges,
+      inReservation,
+      inExclusion: outsideRanges,
+      report,
+      ...lease,
+    };
     const entered = withoutOwnLength(network, { ...asEntered(row, current), ...terms });
     const spec = withVmHost(this.#options, this.#options.scope, network, entered, origin.at);
 

@@ -4,6 +4,7 @@ import { parseAddress } from '../../../base/net/address.ts';
 import { lengthAdvice } from '../../../base/net/cidr.ts';
 import { parseMac } from '../../../base/net/mac.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
+import { refuseRecord } from '../../../core/engine/wording/obstacles.ts';
 import type { Obstacles } from '../../../core/pool/network/obstacles.ts';
 import type { AllocationResult, Allocations, ReleaseConditions } from '../../../core/allocations/allocations.ts';
 import type { AllocationListing } from '../../../core/allocations/listing.ts';
@@ -126,7 +127,7 @@ export class SidecarCalls {
         return vms.first(scope, vm_id, vrf);
       });
     // A hook may give this address to a guest.
-    obstacles.refuseRecord(found);
+    refuseRecord(obstacles, scope, found);
     return this.#view(found);
   }
 

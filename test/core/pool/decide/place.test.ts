@@ -350,3 +350,13 @@ describe('the return to a previous address', () => {
     assert.deepEqual([ipIfAheadBy(5000), ipIfAheadBy(5001)], ['10.0.0.9', '10.0.0.1']);
   });
 });
+
+it("a pin gives its NIC an address of ippool's own machine, which may be that very guest", () => {
+  const setting = new Setting();
+  const network = setting.add('n', '10.0.0.0/29');
+  const mac = '52:54:00:00:00:01';
+  const within = ({ first }) => (first === 4n ? [{ kind: 'server', offset: 4n }] : []);
+  const server = { kinds: ['server'], version: 0, in: () => ({ within }) };
+  setting.obstacles = obstaclesIn(network, [{ kind: 'pin', ip: '10.0.0.4', mac }]).with(server);
+  assert.equal(setting.allocate(network, 'ippool', { attributes: { mac } }), '10.0.0.4');
+});

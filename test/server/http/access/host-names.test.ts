@@ -84,6 +84,19 @@ describe('the names of nodes and hosts', () => {
     assert.match(operator, /disputed by hv1/);
   });
 
+  it('a tenant whose VM has a disputed address does not learn the host from a lookup', async (t) => {
+    const { hv1, restore, tenant } = await start(t);
+    await tenant.allocations.create({ network: 'lan', vm_id: 'web', ip: '10.9.0.3' });
+    const { recovered_from: restored_at } = restore();
+    await hv1.report({ disputed: { restored_at, addresses: [{ vm_id: 'lost', vrf: 'default', ip: '10.9.0.3' }] } });
+
+    for (const call of [() => tenant.ip.get('web'), () => tenant.vms.config('web'), () => tenant.vms.why('web')]) {
+      const text = JSON.stringify(await call().catch(({ message, details }) => ({ message, details })));
+      assert.match(text, /disputed by a host/);
+      assert.doesNotMatch(text, /hv1/);
+    }
+  });
+
   it('status tells a tenant that the quorum is lost, and only an operator which nodes are missing', async (t) => {
     const { app, outputsOf } = await start(t);
     const value = { reached: 1, total: 3, node: 'hv2', missing: ['hv1', 'hv3'] };

@@ -76,7 +76,9 @@ function refuseOccupied(network: Network, span: Span, need: Need): void {
 function refuseObstructed(network: Network, span: Span, need: Need): void {
   const obstacle = need.isForced ? undefined : need.obstacles.blocking('demand', span, need.applicant);
   if (!obstacle) return;
-  if (spanAt(reservationsOf(network, need), obstacle.offset) ?? heldForVm(network, obstacle.offset, need)) return;
+
+  const own = spanAt(reservationsOf(network, need), span.first) ?? heldForVm(network, span.first, need);
+  if (own && own.last >= span.last) return;
 
   const ip = network.ipAt(obstacle.offset);
   const remedy =

@@ -1,6 +1,6 @@
 import { PoolError } from '../../../../base/errors.ts';
 import { countOf } from '../../../../base/net/count.ts';
-import { OBSTACLE_KINDS, type ObstacleKind, obstacleLimitOf } from '../../../../base/obstacle-kinds.ts';
+import { OBSTACLE_KINDS, obstacleLimitOf } from '../../../../base/obstacle-kinds.ts';
 import type { Network } from '../../network/network.ts';
 import { explainObstacle, type Obstacle, obstacleDetailsOf } from '../../network/obstacles.ts';
 import { addedRangeAdvice } from '../../reservation/growth.ts';
@@ -67,23 +67,26 @@ function causeOf(network: Network, need: Need): Cause | undefined {
   const firstFree = (findObstacle: FindObstacle | undefined) =>
     pickFree(network, skipping(network.free, findObstacle), need, lowest);
 
-  const found = new Map<ObstacleKind, Obstacle>();
+  // The search ends at the first obstacle that has a remedy. One that a user cannot remove is the last thing to blame.
+  const passed: Obstacle[] = [];
   firstFree((span) => {
     const fixed = macChoice?.findObstacle(span);
-    const obstacle = fixed === undefined ? obstacles.blocking('choice', span, applicant) : undefined;
-    if (obstacle) found.getOrInsert(obstacle.kind, obstacle);
-    return fixed ?? obstacle?.offset;
-  });
-  const [obstacle] = (Object.keys(OBSTACLE_KINDS) as ObstacleKind[]).flatMap((kind) => found.get(kind) ?? []);
+    const found = fixed === undefined ? obstacles.blocking('choice', span, applicant) : undefined;
+    if (!found) return fixed;
 
-  // An obstacle that a user cannot remove is the last thing to blame.
-  const isRemovable = obstacle !== undefined && obstacleLimitOf(obstacle.kind) !== undefined;
-  if (!isRemovable && macChoice && firstFree(({ first }) => obstacles.withholding(first)?.offset) !== undefined) {
+    passed.push(found);
+    return OBSTACLE_KINDS[found.kind].remedy ? undefined : found.offset;
+  });
+  const removable = passed.findLast(({ kind }) => obstacleLimitOf(kind) !== undefined);
+
+  if (!removable && macChoice && firstFree(({ first }) => obstacles.withholding(first)?.offset) !== undefined) {
     return {
       advice:
         'the free addresses have fixed MACs; give the NIC one of those MACs, after taking it from any other NIC that has it',
     };
   }
+
+  const obstacle = removable ?? passed[0];
   if (obstacle) return { advice: explainObstacle(network, obstacle), obstacle };
 
   return !pool && network.pools && network.free.count > 0n

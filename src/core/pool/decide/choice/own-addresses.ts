@@ -80,8 +80,7 @@ function previousSetAside(network: Network, need: Need, now: number): bigint | u
     typeof cause === 'object' ? isForNobody(cause) : cause === 'outside the ranges' && recordsOutsideRanges(network);
   const span = { first: offset, last: offset };
   if (!isSetAside || !isInRegion(pool, span) || endOfClaim(network, span, need) !== undefined) return undefined;
-  const devices = obstacles.within(span, 'device', 'suspected_device', 'former_device');
-  if (isLost(need, offset) || devices.some(({ mac }) => mac !== undefined && mac !== applicant.mac)) return undefined;
+  if (isLost(need, offset) || obstacles.otherDevice(span, applicant)) return undefined;
   const reservation = assignable.reservedAt(offset)?.reservation;
   const inReservation = reservation && released && letsReturn(reservation, releaseTimeOf(network, released, now));
   return obstacleToRecording(network, span, { ...need, inReservation }) === undefined ? offset : undefined;

@@ -14,7 +14,7 @@ export function ofPin(network: Network, need: Need): bigint | undefined {
   return site.pins.of(network, mac).find(({ offset, ip }) => {
     const span = spanFrom(offset, need);
     const obstacle =
-      obstacles.blocking('choice', span, applicant) ??
+      obstacles.blocking('wish', span, applicant) ??
       macChoice?.findObstacle(span) ??
       demandIn(span, need) ??
       heldForVm(network, offset, need);

@@ -60,10 +60,11 @@ function whyNotChosen(
     return `has the fixed MAC ${fixedMacAt(network, offset) ?? ''}: give the NIC that MAC, or choose another address`;
   }
 
-  // A mere suspicion does not keep a VM from its reserved address.
   const obstacle = obstacles.blocking('wish', span, applicant);
-  if (isReserved) return obstacle?.kind === 'suspected_device' ? undefined : obstacle;
-  if (obstacle) return obstacle;
+  if (obstacle || isReserved) return obstacle;
+
+  const suspected = obstacles.findAny(span) === undefined ? undefined : obstacles.otherDevice(span, applicant);
+  if (suspected) return suspected;
 
   const vrf = network.vrf === DEFAULT_VRF ? '' : ` --vrf ${shellWord(network.vrf)}`;
   const replace = `ippool vm set ${shellWord(owner.vm_id)} --ip ${network.ipAt(offset)} --replace${vrf}`;
