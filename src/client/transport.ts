@@ -45,6 +45,8 @@ export interface ClientOptions {
   readonly retryFor?: number | undefined;
   /** Resends a repeatable change once if its answer is lost. A release is not resent, because its VM may have started since. @internal */
   readonly resendsOnce?: boolean | undefined;
+  /** Awaited before each request that may change something. If it throws, that request is not sent. @internal */
+  readonly beforeChange?: (() => Promise<void>) | undefined;
   /** Receives the text of each warning in a response. The service warns when it has done something that the caller may not expect. */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
@@ -123,6 +125,7 @@ export class Transport {
   readonly #timeout: number;
   readonly #retrier: Retrier;
   readonly #resendsOnce: boolean;
+  readonly #beforeChange: ClientOptions['beforeChange'];
   readonly #onWarning: ((text: string) => void) | undefined;
 
   constructor(options: ClientOptions) {
@@ -143,6 +146,7 @@ export class Transport {
     this.#timeout = timeout;
     this.#retrier = retrierFor(retryFor);
     this.#resendsOnce = resendsOnce;
+    this.#beforeChange = options.beforeChange;
   }
 
   get server(): string {
@@ -266,7 +270,8 @@ export class Transport {
     return this.#retrier(this.#resendsOnce && method !== 'DELETE' ? () => withResend(attempt) : attempt, call.signal);
   }
 
-  #request(route: Route, call: Call = {}): Promise<Received> {
+  async #request(route: Route, call: Call = {}): Promise<Received> {
+    if (route.method !== 'GET') await this.#beforeChange?.();
     return this.#repeated(route, call, () => this.#requestOnce(route, call));
   }
 

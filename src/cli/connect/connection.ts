@@ -9,7 +9,7 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Client } from '../../client/client.ts';
+import { ApiError, Client } from '../../client/client.ts';
 import { canLearnFrom } from '../../client/known-nodes.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
 import { nodeStateIn } from '../../config/node-folder.ts';
@@ -56,12 +56,15 @@ export async function connect(
     const warning = ignoredUrlWarning(target, flags, env);
     if (warning !== undefined) onWarning(warning);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
-    const options = { server, token, actor, traceparent, resendsOnce: true, onWarning };
+    let checked: Promise<void> | undefined;
+    const beforeChange = () => (checked ??= refuseOldService(connection.client));
+    const options = { server, token, actor, traceparent, resendsOnce: true, beforeChange, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
-    if (login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined) {
-      return (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch });
-    }
-    return { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
+    const connection: ClientConnection =
+      login && fetch && canLearnFrom(server) && chosenBy(flags, env) === undefined
+        ? (await import('./login-nodes.ts')).connectToLogin(login, { ...options, fetch })
+        : { client: new Client({ ...options, fetch }), close: () => Promise.resolve() };
+    return connection;
   }
 
   refuseNodeFolder(db);
@@ -87,6 +90,21 @@ export async function connect(
     client: new Client({ server: 'http://localhost', actor, traceparent, fetch, onWarning }),
     close,
   };
+}
+
+/** A service before 2.0.0 ignores the fields that it does not know, and so would clear what a command means to keep. */
+async function refuseOldService(client: Client): Promise<void> {
+  const version = await client.health().then(
+    (health) => health.version,
+    (error: unknown) => {
+      // The change itself gets the better answer from a service that is not ready.
+      if (error instanceof ApiError) return '';
+      throw error;
+    },
+  );
+  if (/^[01]\./.test(version)) {
+    throw new PoolError('usage', `Nothing was changed, because the service runs ippool ${version}: upgrade it first`);
+  }
 }
 
 /** Adds the settings of this host's agent to the flags of a command that uses them, unless a flag, a variable, or a login chooses the service. */
