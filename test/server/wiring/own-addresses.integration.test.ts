@@ -26,10 +26,7 @@ describe('a server whose machine has addresses in its network', { skip: missingH
 
     const given = [await allocate('--vm a'), await allocate('--vm b'), await allocate('--vm c')];
     assert.deepEqual(given, ['172.16.0.3', '172.16.0.5', '172.16.0.6']);
-    assert.match(
-      await host.run('ippool allocate --vm d 2>&1 || true'),
-      /172\.16\.0\.2 is not allocated, but the machine/,
-    );
+    assert.match(await host.run('ippool allocate --vm d 2>&1 || true'), /172\.16\.0\.2 is an address of the machine/);
 
     await host.run('ippool network add fd16::/64 --name six --gateway first');
     assert.equal(await allocate('--vm a -n six'), 'fd16::3');

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { formatRange } from '../../../../../src/base/net/range.ts';
 import { AllocationIds } from '../../../../../src/core/pool/allocation/allocation-id.ts';
 import type { HistoryFilter } from '../../../../../src/features/ipam/history/tenure.ts';
+import { NetworkObstacles } from '../../../../../src/core/pool/network/obstacles.ts';
 import { reportAddress } from '../../../../../src/features/ipam/search/address-report.ts';
 import { SCOPE } from '../../../../support/service.ts';
 import { type CombinedModel, type Holding, meet, type ModelNetwork, type ModelTenure } from './model.ts';
@@ -72,7 +73,8 @@ export async function checkReports({ app, model }: Sequence): Promise<void> {
     assert.equal(report.find((each) => each.network.id === id)?.available, BigInt(free.length), `report of ${id}`);
     const real = app.pool.network(id);
     const isFree = (n: number) =>
-      reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n, undefined, SCOPE, () => []).state === 'free';
+      reportAddress(real, real.offsetOf(model.space.ip(n)) ?? -1n, new NetworkObstacles([]), SCOPE, () => []).state ===
+      'free';
     assert.equal(numbersIn(network).filter(isFree).join(), free.join(), `addresses of ${id} that are reported as free`);
   }
   assert.deepEqual((await app.verification.run(SCOPE)).bySeverity, { high: 0, medium: 0, low: 0 });
