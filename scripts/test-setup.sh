@@ -71,8 +71,6 @@ install_all() {
   cached generators from_npm test/api/generators "$(cksum <test/api/generators/package-lock.json)"
   cached moto from_conda_forge moto=5.1.22 flask=3.1.3 flask-cors=6.0.2 jsonpath-ng=1.8.0
   cached nodejs-org-26 unpack_node 26 package/LICENSE
-  # Release 1.2.0 includes this version, and cannot reach an etcd with TLS on a later one.
-  cached nodejs-org-24 unpack_node 24
   # Two versions that are too old for ippool, and one that cannot be packaged, because it needs conda's libraries.
   for version in 12 18 26; do
     cached "nodejs-conda-$version" from_conda_forge "nodejs=$version"
@@ -114,13 +112,10 @@ install_all() {
     fi
     for kind in host guest; do cached "real-$kind" build_system "$kind" "$(cksum <scripts/test-host.sh)"; done
   fi
-  cached release-7eebf64a build_release 7eebf64a
-  cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-7eebf64a"
+  cached release-e93866d4 build_release e93866d4
+  cached npm-downloads fill_npm_cache "$(cksum <package-lock.json)" . "$cache/release-e93866d4"
   # The reference of `npm run bench -- guard`.
   cached release-6e68e246 build_release 6e68e246
-  # 0.1.0 only makes the oldest installations and Terraform states, which the current code then takes over.
-  cached release-568267cc build_release 568267cc
-  cached npm-568267cc install_release release-568267cc
 }
 
 # Whether the arguments ask for a program. A test needs it if its code has the program's name in quotes, as in cached('etcd'). The
@@ -138,7 +133,6 @@ is_needed() {
     man-db) pattern+="|'mandoc'" ;;
     nodejs-*) pattern+="|${1%-*}-[$]" ;;
     postgresql-*) pattern+='|POSTGRES_VERSION: ' ;;
-    release-*) pattern+="|'npm-${1#*-}'" ;;
   esac
   grep -qE "$pattern" /dev/null "${sources[@]}"
 }
@@ -363,12 +357,6 @@ build_release() {
   mkdir "$1"
   git archive "$2" | tar -x -C "$1" --exclude=test --exclude=docs
   (cd "$1" && npm run --silent prestart)
-}
-
-# Makes the /usr/local that a global installation of a built release leaves.
-install_release() {
-  mkdir "$1"
-  (cd "$1" && npm install --global --prefix . --no-audit --no-fund "./$(npm pack --silent --ignore-scripts "$cache/$2")" && rm ./*.tgz)
 }
 
 main() {

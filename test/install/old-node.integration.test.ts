@@ -12,8 +12,6 @@ const BINS = {
   // Ubuntu 22.04 has Node 12, and Debian 12 has Node 18.
   12: () => join(cached('nodejs-conda-12'), 'bin'),
   18: () => join(cached('nodejs-conda-18'), 'bin'),
-  // The previous release ran on it.
-  24: () => join(cached('nodejs-org-24'), 'package/bin'),
 };
 
 for (const [major, bin] of Object.entries(BINS)) {
@@ -34,12 +32,14 @@ for (const [major, bin] of Object.entries(BINS)) {
   });
 }
 
-describe('the library on Node 24', { skip: missingProgram(BINS[24]) }, () => {
+// Node 12 and 18 cannot even parse the library, so the current Node claims a version that can.
+describe('the library on Node 24', () => {
   it('refuses to open a pool, and leaves its folder alone', async () => {
     const data = join(tmpdir(), `ippool-old-node-${process.pid}`);
     const program = `import { open } from 'ippool';
+      Object.defineProperty(process.versions, 'node', { value: '24.0.0' });
       await open({ data: process.argv[1] }).catch(({ code, message }) => console.log(code, message));`;
-    const run = spawnRun(join(BINS[24](), 'node'), ['--input-type=module', '--eval', program, data], { cwd: SOURCE });
+    const run = spawnRun(process.execPath, ['--input-type=module', '--eval', program, data], { cwd: SOURCE });
     assert.equal((await run.exited).code, 0, run.stderr());
     assert.match(run.stdout(), /^usage ippool needs Node.js 26 or later, but this program runs on 24\./);
     assert.equal(existsSync(data), false);

@@ -10,7 +10,7 @@ import { type Checkout, cloneCheckout, SOURCE } from './checkout.ts';
 import { assertLockedDependencies } from './locked.ts';
 import { allocate, assertConsoleLoads, stop } from './serving.ts';
 
-const oldNode = () => join(cached('nodejs-org-24'), 'package/bin');
+const oldNode = () => join(cached('nodejs-conda-18'), 'bin');
 
 describe('the tarball of `npm pack`, installed globally', () => {
   let checkout: Checkout;

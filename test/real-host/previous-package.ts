@@ -9,15 +9,13 @@ import { cached } from '../support/programs/cache.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { previousRelease } from '../support/programs/releases.ts';
 
-/** Builds the Debian package of 1.2.0 with that release's own scripts and Node.js 24, and returns its path. */
+/** Builds the Debian package of the previous release with that release's own scripts, and returns its path. */
 export async function previousPackage(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'previous-package-'));
-  const node = join(cached('nodejs-org-24'), 'package/bin/node');
-  // That copy of Node.js comes without its license.
-  const license = join(cached('nodejs-org-26'), 'package/LICENSE');
-  const build = [process.execPath, ...BUILD, '--quick', '--node', node, '--node-license', license];
+  const node = join(cached('nodejs-org-26'), 'package/bin/node');
+  const build = [process.execPath, ...BUILD, '--quick', '--node', node];
   // The cached build lacks the manual, and the scripts ask Git for their files.
-  const script = `git -C ${quoted(SOURCE)} archive 7eebf64a8 | tar -x --exclude=test
+  const script = `git -C ${quoted(SOURCE)} archive e93866d4 | tar -x --exclude=test
     git init --quiet
     ln -s ${quoted(previousRelease('dist'))} ${quoted(join(SOURCE, 'node_modules'))} .
     ${build.map(quoted).join(' ')}`;

@@ -121,13 +121,6 @@ describe('the programs that scripts/test-setup.sh chooses', () => {
     assert.deepEqual(programsFor('.ci', 'test/base/net').sort(), ['actionlint', 'shellcheck']);
   });
 
-  it('for the upgrade tests, test-setup.sh builds an older ippool release before it installs that release with npm', () => {
-    const programs = programsFor('test/real-host/package.integration.test.ts').filter((name) =>
-      name.endsWith('568267cc'),
-    );
-    assert.deepEqual(programs, ['release-568267cc', 'npm-568267cc']);
-  });
-
   it('test-setup.sh installs only the programs that the given test folders and files need', () => {
     const programs = programsFor(
       './test/features/clouds/provider/neighbor/',

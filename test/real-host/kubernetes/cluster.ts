@@ -46,7 +46,6 @@ export class Cluster {
     const shared = {
       current: SOURCE,
       released: previousRelease(),
-      'released-node': join(cached('nodejs-org-24'), 'package/bin/node'),
       bases: folder,
       npm: cached('npm-downloads'),
       manifests: makeLeanManifests(join(folder, 'manifests')),

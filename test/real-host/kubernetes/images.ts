@@ -41,10 +41,7 @@ trap 'sleep ${STOP_SECONDS}; kill $!; $hook destroy guest "$IP"; exit' TERM
 wait
 `;
 
-/**
- * Makes a clone in the folder `ippool`, and pushes its image. The image of the previous release is the same, with that release's program
- * and its Node.js: on a later one, it cannot reach an etcd with TLS.
- */
+/** Makes a clone in the folder `ippool`, and pushes its image. The image of the previous release is the same, with that release's program. */
 export async function pushIppool(host: RealHost): Promise<void> {
   const [[buildAndPush]] = shellBlocks('docs/operate/kubernetes.md', '## Start');
   const image = buildAndPush.split(' ').at(-1)!;
@@ -54,8 +51,8 @@ export async function pushIppool(host: RealHost): Promise<void> {
     `${PUSH}
     mkdir ippool; cd ippool; tar -c -C /srv/current ${CLONED} | tar -x; cp /srv/manifests/* .
     ${buildAndPush} || exit
-    mkdir /mnt/released; cp -a /srv/released/dist /mnt/released; cp /srv/released-node /mnt/released/node
-    printf 'FROM ${image}\\nCOPY node /usr/bin/node\\nCOPY dist /usr/lib/ippool/dist' | docker build --tag ${released} --file - /mnt/released
+    mkdir /mnt/released; cp -a /srv/released/dist /mnt/released
+    printf 'FROM ${image}\\nCOPY dist /usr/lib/ippool/dist' | docker build --tag ${released} --file - /mnt/released
     docker push ${released}`,
     BUILD_MS,
   );
