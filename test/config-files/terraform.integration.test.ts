@@ -1,14 +1,13 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
+import { hostFixture } from '../compatibility/hosts/fixtures.ts';
 import { scriptOf } from '../docs/guide-script.ts';
 import { openTerminal } from '../docs/terminal.ts';
 import { automationVariables, missingAutomation } from '../support/programs/automation.ts';
-import { cached } from '../support/programs/cache.ts';
-import { missingProgram } from '../support/programs/tools.ts';
 
 function terminalWithTools(t: TestContext) {
   const home = mkdtempSync(join(tmpdir(), 'ippool-tofu-'));
@@ -30,9 +29,7 @@ async function startProject(t: TestContext) {
   return { terminal, client, tofu, addressesOf };
 }
 
-const earlierModule = () => join(cached('release-568267cc'), 'config/terraform');
-
-const configuration = (inputs: string, { name = 'vm', source = './config/terraform' } = {}) => `
+const configuration = (inputs: string, { name = 'vm' } = {}) => `
   terraform {
     required_providers {
       restapi = { source = "Mastercard/restapi" }
@@ -40,14 +37,14 @@ const configuration = (inputs: string, { name = 'vm', source = './config/terrafo
   }
   provider "restapi" { uri = "http://127.0.0.1:8080" }
   module "${name}" {
-    source = "${source}"
+    source = "./config/terraform"
     ${inputs}
   }
   output "nics" { value = module.${name}.nics }`;
 
 /** Terraform passes the guest's `create_before_destroy` on to the resources of the module. */
-const withGuest = (inputs: string, { name = 'vm', source = './config/terraform' } = {}) => `
-  ${configuration(`vm_id = "a"\n${inputs}`, { name, source })}
+const withGuest = (inputs: string, { name = 'vm' } = {}) => `
+  ${configuration(`vm_id = "a"\n${inputs}`, { name })}
   resource "terraform_data" "guest" {
     triggers_replace = [module.${name}.ip]
     lifecycle { create_before_destroy = true }
@@ -158,35 +155,30 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
     await assert.rejects(client.vms.get('a'), { status: 404 });
   });
 
-  for (const [what, inputs] of Object.entries({ 'without a VRF': '', 'with a VRF': 'vrf = "default"' })) {
-    it(
-      `the Terraform module upgrades the state written by an earlier release (568267cc) ${what}, without replacing the VM`,
-      { skip: missingProgram(earlierModule) },
-      async (t) => {
-        const { terminal, client, tofu, addressesOf } = await startProject(t);
-        terminal.write('main.tf', withGuest(inputs, { source: earlierModule() }));
-        tofu('init');
-        tofu('apply -auto-approve');
-        const addresses = await addressesOf('a');
+  for (const [state, inputs] of Object.entries({ 'without-vrf.tfstate': '', 'with-vrf.tfstate': 'vrf = "default"' })) {
+    it(`the Terraform module upgrades a state that 0.1.0 has written, without replacing the VM (${state})`, async (t) => {
+      const { terminal, client, tofu, addressesOf } = await startProject(t);
+      await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'], mac: 'auto' }] });
+      const addresses = await addressesOf('a');
 
-        terminal.write('main.tf', withGuest(inputs));
-        tofu('get');
-        assert.match(tofu('apply -auto-approve'), /Plan: 0 to add, 1 to change, 0 to destroy/);
-        tofu('plan -detailed-exitcode');
-        assert.deepEqual(await addressesOf('a'), addresses);
-        assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
+      terminal.write('terraform.tfstate', readFileSync(hostFixture('0.1.0', state), 'utf8'));
+      terminal.write('main.tf', withGuest(inputs));
+      tofu('init');
+      assert.match(tofu('apply -auto-approve'), /Plan: 0 to add, 1 to change, 0 to destroy/);
+      tofu('plan -detailed-exitcode');
+      assert.deepEqual(await addressesOf('a'), addresses);
+      assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
 
-        tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
-        assert.deepEqual(await addressesOf('a'), addresses);
-        tofu('destroy -auto-approve');
-        await assert.rejects(client.vms.get('a'), { status: 404 });
+      tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
+      assert.deepEqual(await addressesOf('a'), addresses);
+      tofu('destroy -auto-approve');
+      await assert.rejects(client.vms.get('a'), { status: 404 });
 
-        // The upgraded resource also releases the addresses if it is destroyed without a replacement.
-        await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
-        assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
-        tofu('destroy -auto-approve');
-        await assert.rejects(client.vms.get('a'), { status: 404 });
-      },
-    );
+      // The upgraded resource also releases the addresses if it is destroyed without a replacement.
+      await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
+      assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
+      tofu('destroy -auto-approve');
+      await assert.rejects(client.vms.get('a'), { status: 404 });
+    });
   }
 });

@@ -1,26 +1,30 @@
 // Running guests keep their addresses, and get none of the host's, with a real dnsmasq and real clients. The tests build on each other.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../../../support/programs/cache.ts';
+import { hostFixture } from '../../../compatibility/hosts/fixtures.ts';
 import { quoted } from '../../../support/programs/machine.ts';
-import { missingProgram } from '../../../support/programs/tools.ts';
 import { Host, missingHost } from './host.ts';
 
-/** Release 0.1.0 leaves files with a line for each address of a NIC, and leases for either of them. */
-const EARLIER = 'release-568267cc';
 const DIR = '/var/lib/dhcp';
 const SERVE = 'serve --data data --network 10.91.0.0/24 --strategy lowest --sticky 0';
-/** Beside `default`. The last two are on br1, and all others on br0. */
-const NETWORKS = { b: '10.92.0.0/24', a6: 'fd91::/64', b6: 'fd92::/64', c: '10.93.0.0/24', c6: 'fd93::/64' };
-const GUESTS = [1, 2, 3, 4];
+/**
+ * The addresses that the guests of the fixture have leased. Each NIC is in the networks default (10.91.0.0/24), b (10.92.0.0/24), a6, and b6
+ * on br0, and 0.1.0 has written a line for each of its addresses. The networks c and c6 are on br1.
+ */
+const LEASED = [
+  [1, '10.91.0.2'],
+  [2, '10.92.0.3'],
+  [3, '10.91.0.4'],
+  [4, '10.92.0.5'],
+] as const;
 const macOf = (number: number) => `52:54:00:00:00:${String(number).padStart(2, '0')}`;
 
 for (const writer of ['agent', 'serve --dnsmasq']) {
-  describe(`the guests of ippool ${writer}`, { skip: missingHost() || missingProgram(() => cached(EARLIER)) }, () => {
+  describe(`the guests of ippool ${writer}`, { skip: missingHost() }, () => {
     const isAgent = writer === 'agent';
     let host: Host;
     /** The address that each guest has. */
-    const addresses = new Map<number, string>();
+    const addresses = new Map<number, string>(LEASED);
 
     const curl = (method: string, path: string, body?: object) =>
       `curl -sSi --fail-with-body -X ${method} ${body ? `--json ${quoted(JSON.stringify(body))}` : ''} http://127.0.0.1:8080/api/v1/${path}`;
@@ -45,10 +49,10 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
       await host.machine.until('! kill -0 $(cat stopped)');
     }
 
-    async function startWriter(ippool = 'ippool'): Promise<void> {
-      if (!isAgent) return host.serve(`${ippool} ${SERVE} --dnsmasq ${DIR}`);
+    async function startWriter(): Promise<void> {
+      if (!isAgent) return host.serve(`ippool ${SERVE} --dnsmasq ${DIR}`);
       await host.run('rm -f agent.log');
-      const command = `echo $$ > agent.pid; exec ${ippool} agent --dnsmasq ${DIR} --host hv1`;
+      const command = `echo $$ > agent.pid; exec ippool agent --dnsmasq ${DIR} --host hv1`;
       await host.machine.start(`sh -c ${quoted(command)}`, 'agent.log');
       await host.machine.until(`grep 'is ready' agent.log`);
     }
@@ -80,7 +84,6 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
 
     before(async () => {
       host = await Host.make();
-      host.install('earlier', `${quoted(process.execPath)} ${quoted(`${cached(EARLIER)}/dist/main.js`)}`);
       host.install('bound', `sh -c '[ -z "$new_ip_address" ] || echo $new_ip_address > ${host.machine.folder}/bound'`);
       await host.run(`for pair in br0:guest br1:other; do
           bridge=\${pair%:*} name=\${pair#*:}
@@ -90,38 +93,21 @@ for (const writer of ['agent', 'serve --dnsmasq']) {
         done
         for ip in 10.91.0.1/24 10.92.0.1/24 'fd91::1/64 nodad' 'fd92::1/64 nodad'; do ip address add $ip dev br0; done
         for ip in 10.93.0.1/24 'fd93::1/64 nodad'; do ip address add $ip dev br1; done`);
-      await (isAgent ? host.serve(`earlier ${SERVE}`) : startWriter('earlier'));
-      await api('PATCH', 'networks/default', { unique_mac: true });
-      for (const [name, cidr] of Object.entries(NETWORKS)) {
-        const gateway = cidr.replace(/0?\/.*/, '1');
-        await api('POST', 'networks', { name, cidr, gateway, strategy: 'lowest', sticky_seconds: 0, unique_mac: true });
-      }
-      if (isAgent) await startWriter('earlier');
-      // An agent says that it is ready without its networks if the service is slow, and dnsmasq reads them only when it starts.
-      await host.machine.until(`grep dhcp-range.*fd93: ${DIR}/ippool.conf`);
+      // The recorded leases have expired by now, so they are extended.
+      const fixture = hostFixture('0.1.0', `dnsmasq-${isAgent ? 'agent' : 'serve'}.tar.gz`);
+      await host.run(`tar -xf ${quoted(fixture)}; mv dhcp ${DIR}
+        sed -Ei "s/^[0-9]+/$(($(date +%s) + 3600))/" ${DIR}/leases
+        sed -Ei 's/^( *(renew|rebind|expire)) .*/\\1 never;/' guest*.leases`);
       await startDnsmasq();
     });
     after(() => host.machine.stop());
 
-    it('a guest whose NIC is in two networks keeps its leased address after an upgrade', async () => {
-      // Of two lines, dnsmasq prefers the one that it has read last, so each guest leases its newer address.
-      for (const number of GUESTS) {
-        const order = number % 2 === 0 ? ['default', 'a6', 'b', 'b6'] : ['b', 'b6', 'default', 'a6'];
-        await declare(number, order.slice(0, 2));
-        await hasLines(number, 2);
-        await declare(number, order);
-        await hasLines(number, 4);
-        addresses.set(number, await lease(number));
-      }
-      assert.match(String([...addresses.values()]), /^10\.91\.[^,]*,10\.92\./);
-      const ipv6 = await lease6(1);
-      if (isAgent) await stop('agent.pid');
-      await stop('ippool.pid');
+    it('a guest whose NIC is in two networks keeps the address that it has leased under 0.1.0', async () => {
       if (isAgent) await host.serve(`ippool ${SERVE}`);
       await startWriter();
-      for (const number of GUESTS) await hasLines(number, 2);
+      for (const [number] of LEASED) await hasLines(number, 2);
       await assertUnchanged();
-      assert.equal(await lease6(1), ipv6);
+      assert.equal(await lease6(1), 'fd91::2');
     });
 
     it('a guest keeps its leased address after its NIC gets a second address, even across restarts of ippool and dnsmasq', async () => {
