@@ -173,20 +173,13 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
     assert.deepEqual(await allocated(), []);
   });
 
-  it(
-    'the CNI plugin says to upgrade a server of the previous release',
-    { skip: missingProgram(previousRelease) },
-    async (t) => {
-      const old = await startServer({
-        args: ['--memory'],
-        command: [process.execPath, previousRelease('dist/main.js')],
-      });
-      t.after(() => old.kill('SIGKILL'));
-      const { code, msg } = call('ADD', configWith({ server: old.url, socket: undefined, network: 'default' }));
-      assert.equal(code, 11);
-      assert.match(msg, /upgrade it to ippool 2\.0\.0/);
-    },
-  );
+  it('the CNI plugin says to check the URL and the version of a server that lacks its routes', async (t) => {
+    const other = await startServer({ args: ['--memory'] });
+    t.after(() => other.kill('SIGKILL'));
+    const { code, msg } = call('ADD', configWith({ server: `${other.url}/api/v1`, socket: undefined }));
+    assert.equal(code, 11);
+    assert.match(msg, /check its URL, and upgrade it to ippool 2\.0\.0/);
+  });
 
   it('the CNI plugin reads a token file that a Windows editor has saved', async () => {
     const token_file = join(folder, 'windows');
@@ -293,7 +286,6 @@ describe('config/cni/ippool', { skip: missingTools(TOOLS) }, () => {
   });
 });
 
-// All earlier releases have stored an attachment in the same way.
 describe(
   'the CNI plugin of the previous release',
   { skip: missingTools({ curl: 'curl', awk: 'mawk' }) || missingProgram(previousRelease) },
@@ -307,7 +299,8 @@ describe(
         rmSync(folder, { recursive: true });
       });
       const call = (command: string, id: string, args = '', more = {}) => {
-        const config = { ...GUIDE, ipam: { ...GUIDE.ipam, server: server.url, network: 'default' }, ...more };
+        const ipam = { ...GUIDE.ipam, server: server.url, network: 'default', dataDir: join(folder, 'responses') };
+        const config = { ...GUIDE, ipam, ...more };
         return callPlugin(previousRelease('config/cni/ippool'), command, config, {
           CNI_CONTAINERID: id,
           CNI_ARGS: args,
@@ -321,7 +314,7 @@ describe(
       }).map(([id, args]) => ({ id, prevResult: call('ADD', id, args) }));
       await server.kill('SIGTERM');
 
-      server = await startServer({ args });
+      server = await startServer({ args, port: Number(new URL(server.url).port) });
       const count = async () =>
         (await new Client({ server: server.url }).allocations.page({}, { limit: 10 })).rows.length;
       for (const { id, prevResult } of made) assert.equal(call('CHECK', id, POD, { prevResult }), undefined);

@@ -5,9 +5,7 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { startService } from '../cli/in-process.ts';
-import { previousRelease } from '../support/programs/releases.ts';
-import { missingProgram, missingTools } from '../support/programs/tools.ts';
-import { startServer } from '../support/server.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { hookHostIn } from './hook-host.ts';
 import { HOOK } from './hook-run.ts';
 
@@ -132,11 +130,9 @@ describe('hook-host.sh update', { skip }, () => {
     }
   });
 
-  it('keeps the copy while the service is that of 1.2.0', { skip: missingProgram(previousRelease) }, async (t) => {
-    const command = [process.execPath, previousRelease('dist/main.js')] as const;
-    const server = await startServer({ command, args: ['--memory'] });
-    t.after(() => server.stop());
-    const host = await makeHost(t, server.url);
+  it("keeps the copy while the service lacks the hook's routes", async (t) => {
+    const host = await start(t);
+    host.configure({ IPPOOL_URL: `${host.admin.server}/api/v1` });
     const { before, read } = installOutdated(host);
 
     const { code, stderr } = await host.run('config/hook-host.sh update');

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { hostFixture } from '../compatibility/hosts/fixtures.ts';
 import { Host, missingHost } from '../features/hypervisors/dnsmasq/host.ts';
 import { quoted } from '../support/programs/machine.ts';
 import { previousRelease } from '../support/programs/releases.ts';
@@ -270,29 +271,65 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     assert.deepEqual(await owners(), []);
   });
 
-  it('the guests that the scripts of the previous release have started are saved by the first start of the new ones', async () => {
+  it('the scripts bring back the addresses that their copies from the previous release have saved', async () => {
     await cni('ADD', 'hv1', 'container', { plugin: 'old-cni' });
     await boot('hv2', 'guest', 'old-vm-run.sh');
-    await cni('ADD', 'hv1', 'later');
-    await boot('hv2', 'second');
     await LOSSES['a lost volume']();
 
     await reap('hv2');
     await cni('STATUS', 'hv1');
-    assert.deepEqual(await owners(), [`container ${ip(2)}`, `guest ${ip(3)}`, `later ${ip(4)}`, `second ${ip(5)}`]);
-    assert.equal(await wait(), undefined);
+    assert.deepEqual([await owners(), await wait()], [[`container ${ip(2)}`, `guest ${ip(3)}`], undefined]);
   });
 
-  it('a restore awaits a host that still has the scripts of the previous release, until ippool resume', async () => {
+  it('the scripts of the previous release end the wait after a restore', async () => {
     await cni('ADD', 'hv1', 'container', { plugin: 'old-cni' });
     await boot('hv1', 'guest', 'old-vm-run.sh');
     await backUp();
+    await cni('ADD', 'hv1', 'newer', { plugin: 'old-cni' });
     await LOSSES['a restore']();
 
-    assert.equal(await cni('ADD', 'hv1', 'container', { plugin: 'old-cni' }), ip(2));
-    assert.match(await cni('ADD', 'hv1', 'new', { plugin: 'old-cni' }), /hv1 \((?=.*vm-run\.sh)(?=.*CNI)/);
-    await run(`ippool resume hv1 --server ${URL}`);
-    assert.equal(await cni('ADD', 'hv1', 'new', { plugin: 'old-cni' }), ip(4));
+    assert.match(await cni('ADD', 'hv1', 'new', { plugin: 'old-cni' }), /hv1 \(vm-run\.sh\)/);
+    await run(on('hv1', 'old-vm-run.sh reap'));
+    assert.equal(await cni('ADD', 'hv1', 'new', { plugin: 'old-cni' }), ip(5));
+  });
+
+  describe('with the data and the lock that 1.2.0 has left', () => {
+    const GUEST_OF_POD = `shop.52:54:00:00:00:01 ${ip(3)}`;
+    const TAP = 'vm-84983c60f7da';
+
+    // The scripts of that release saved no responses. A process that holds the lock stands in for the VM "guest".
+    beforeEach(async () => {
+      const fixture = quoted(hostFixture('1.2.0', ''));
+      await restartAfter(`rm -rf data /run/ippool-vm-run; cp -r ${fixture}/data .; cp -r ${fixture}/locks /run/ippool-vm-run
+        ip tuntap add dev ${TAP} mode tap; rm -f guest.*`);
+      const guest = `flock --shared /run/ippool-vm-run/${TAP} sh -c 'echo $$ > guest.pid; exec tail -f /dev/null'`;
+      await host.machine.start(`sh -c ${quoted(`${guest}; ip link delete ${TAP}; touch guest.ended`)}`, 'guest.log');
+      await host.machine.until('test -s guest.pid');
+    });
+
+    it('the first start on each host saves its earlier guests too', async () => {
+      await cni('ADD', 'hv1', 'later');
+      await boot('hv2', 'second');
+      await LOSSES['a lost volume']();
+
+      await reap('hv2');
+      await cni('STATUS', 'hv1');
+      const expected = [`container ${ip(2)}`, `guest ${ip(4)}`, `later ${ip(5)}`, `second ${ip(6)}`, GUEST_OF_POD];
+      assert.deepEqual([await owners(), await wait()], [expected, undefined]);
+    });
+
+    it('ADD, DEL, and GC find the earlier attachments', async () => {
+      assert.equal(await cni('ADD', 'hv1', 'pod', { args: POD }), ip(3));
+      await collect('hv1', 'pod');
+      assert.deepEqual(await owners(), [`guest ${ip(4)}`, GUEST_OF_POD]);
+      await cni('DEL', 'hv1', 'pod');
+      assert.deepEqual(await owners(), [`guest ${ip(4)}`]);
+    });
+
+    it("the lock keeps another VM from the running guest's address, even after a release by hand", async () => {
+      await run(`ippool release ${ip(4)} --server ${URL}`);
+      assert.match(await boot('hv2', 'second'), /10\.1\.0\.4 is already in use on vm-84983c60f7da/);
+    });
   });
 
   it('a folder that cannot be used causes a warning, and stops no guest', async () => {

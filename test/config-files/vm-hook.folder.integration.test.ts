@@ -4,8 +4,7 @@ import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { previousRelease } from '../support/programs/releases.ts';
-import { missingProgram, missingTools } from '../support/programs/tools.ts';
+import { missingTools } from '../support/programs/tools.ts';
 import { type Env, HOOK, runHook } from './hook-run.ts';
 import { makeSite, UUID } from './hook-site.ts';
 
@@ -114,21 +113,25 @@ describe('the default folder of config/vm-hook.sh', { skip }, () => {
     assert.deepEqual(await site.pool(), ['172.16.0.2 web hv1']);
   });
 
-  for (const [folder, env] of Object.entries<Env>({
-    '/run/ippool-vm-hook': {},
-    '/run/ippool-vm-hook, named by the settings file': { IPPOOL_RUN_DIR: '/run/ippool-vm-hook' },
-    '/dev/shm/ippool-vm-hook-0': { SETUP: 'mount -n -t tmpfs -o ro none /run' },
-  })) {
-    it(`a start takes over what 1.2.0 has saved in ${folder}`, { skip: missingProgram(previousRelease) }, async (t) => {
-      const { site, hook, reboot, responses } = await makeMachine(t);
-      await hook('start old', { ...env, HOOK: previousRelease('config/vm-hook.sh') });
+  for (const [folder, IPPOOL_RUN_DIR] of [
+    ['/run/ippool-vm-hook', ''],
+    ['/run/ippool-vm-hook', '/run/ippool-vm-hook'],
+    ['/dev/shm/ippool-vm-hook-0', ''],
+  ]) {
+    it(`a start takes over what 1.2.0 has saved in ${folder}${IPPOOL_RUN_DIR && ', which the settings file names'}`, async (t) => {
+      const { site, root, hook, reboot, responses } = await makeMachine(t);
+      const env = { IPPOOL_RUN_DIR };
+      const boot = fs.readFileSync(join(root, 'boot_id'), 'utf8').trim();
+      const name = 'web,27586219.json';
+      const saved = join(root, folder, `hv1@${boot}`, encodeURIComponent(site.url), name);
+      fs.cpSync(new URL(`../compatibility/hook/fixture-v1.2.0/${name}`, import.meta.url), saved);
       const [original] = responses();
 
-      // A timer may be newer than the hook of the starts.
+      // An offer leaves the original, because the starts may still use an older copy of the hook.
       for (let round = 0; round < 2; round++) await hook('offer', env);
-      assert.deepEqual(responses(), [original, '/var/lib/ippool-vm-hook old']);
+      assert.deepEqual(responses(), [original, '/var/lib/ippool-vm-hook web']);
       await hook('start new', env);
-      assert.deepEqual(responses(), ['/var/lib/ippool-vm-hook new', '/var/lib/ippool-vm-hook old']);
+      assert.deepEqual(responses(), ['/var/lib/ippool-vm-hook new', '/var/lib/ippool-vm-hook web']);
 
       const before = await site.pool();
       reboot();

@@ -639,14 +639,11 @@ describe('config/vm-run.sh', { skip }, () => {
     await run('IPPOOL_URL=http://127.0.0.1:8082 IPPOOL_SECONDS=600 vm-run.sh reap');
   });
 
-  it('vm-run.sh says to upgrade a service of the previous release, and allocates nothing there', async () => {
-    const url = 'http://127.0.0.1:8081';
-    await host.machine.start(`node ${quoted(previousRelease('dist/main.js'))} --memory --port 8081`, 'old.log');
-    await until(`curl -sf ${url}/readyz`);
-    const variables = `IPPOOL_URL=${url} IPPOOL_RUN_DIR=old`;
-    await assertRefused(`${variables} vm-run.sh run a -- true`, 125, /upgrade the service/);
-    await assertRefused(`${variables} vm-run.sh reap`, 1, /upgrade the service/);
-    assert.equal(await run(`curl -s ${url}/api/v1/allocations`), '[]');
+  it('vm-run.sh says to check the URL and the version of a service that lacks its routes', async () => {
+    const variables = `IPPOOL_URL=${API} IPPOOL_RUN_DIR=other`;
+    await assertRefused(`${variables} vm-run.sh run a -- true`, 125, /check IPPOOL_URL, and upgrade the service/);
+    await assertRefused(`${variables} vm-run.sh reap`, 1, /check IPPOOL_URL, and upgrade the service/);
+    await assertNothingLeft();
   });
 
   it('no address is shared or leaked when vm-run.sh runs 60 VMs, 10 at a time, while "vm-run.sh reap" runs in a loop', async () => {

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { hostFixture } from '../compatibility/hosts/fixtures.ts';
 import { Host } from '../features/hypervisors/dnsmasq/host.ts';
 import { installQemu, missingQemu } from '../features/hypervisors/dnsmasq/qemu.ts';
 import { pageText, shellBlocks, unwrappedText } from '../support/page.ts';
@@ -344,6 +345,18 @@ describe('the files that the examples save', { skip }, () => {
       await loseData(host);
       assert.match(await host.run(cleanUp), /Restored 172\.16\.0\.2 of web1/);
       assert.equal(await poolOf(host), before);
+    });
+
+    it(`examples/${example} brings back an address that its copy from 1.2.0 has saved`, async (t) => {
+      const host = await makeHost(t);
+      const { folder } = host.machine;
+      linkPackage(folder);
+      cpSync(join(ROOT, 'examples', example), folder, { recursive: true });
+      cpSync(hostFixture('1.2.0', `examples/${example}`), join(folder, 'vms'), { recursive: true });
+      await host.serve('ippool serve');
+
+      assert.match(await host.run(cleanUp), /Restored 172\.16\.0\.2 of web1/);
+      assert.equal(await poolOf(host), 'web1 172.16.0.2 02:69:ac:10:00:02 hv1\n');
     });
   }
 });

@@ -119,19 +119,21 @@ describe('config/kubernetes', { skip: missingHelm() }, () => {
     assert.deepEqual(after.find(({ kind }) => kind === 'ConfigMap')?.data, { initialState: 'existing' });
   });
 
-  it(
-    'with etcd.insecure, the members are those of the previous release, so that an upgrade restarts none',
-    { skip: missingProgram(previousRelease) },
-    async () => {
-      const values = ['--values', `${FOLDER}values/cluster.yaml`, '--set', 'etcd.image=etcd'];
-      const membersIn = (text: string) =>
-        statefulSets(objectsIn(text)).find(({ metadata }) => metadata?.name === 'ippool-etcd');
-      assert.deepEqual(
-        membersIn(await render([...values, '--set', 'etcd.insecure=true'])),
-        membersIn(await helm(['template', 'ippool', previousRelease('config/kubernetes/ippool'), ...values])),
-      );
-    },
-  );
+  for (const setting of ['etcd.tls=certificate', 'etcd.insecure=true']) {
+    it(
+      `with ${setting}, the members are those of the previous release, so that an upgrade restarts none`,
+      { skip: missingProgram(previousRelease) },
+      async () => {
+        const values = ['--values', `${FOLDER}values/cluster.yaml`, '--set', `etcd.image=etcd,${setting}`];
+        const membersIn = (text: string) =>
+          statefulSets(objectsIn(text)).find(({ metadata }) => metadata?.name === 'ippool-etcd');
+        assert.deepEqual(
+          membersIn(await render(values)),
+          membersIn(await helm(['template', 'ippool', previousRelease('config/kubernetes/ippool'), ...values])),
+        );
+      },
+    );
+  }
 
   it('a value sets how long a pod may take to stop, and the sample sidecar has time to stop its VMs', () => {
     const seconds = manifests.map(({ objects }) => podOf(objects).terminationGracePeriodSeconds);
