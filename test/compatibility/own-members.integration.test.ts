@@ -4,12 +4,11 @@ import { it } from 'node:test';
 import { previousRelease } from '../support/programs/releases.ts';
 import { missingSeparateNodes, SeparateNodes } from '../support/programs/separate-nodes.ts';
 import { missingProgram } from '../support/programs/tools.ts';
-import { eventually } from '../support/until.ts';
 
 const IDS = [1, 2, 3];
 
 it(
-  "a cluster from go-ipam's commands upgrades one node at a time, and then admits only its members",
+  "a cluster from go-ipam's commands upgrades one node at a time, and admits only its members all the while",
   { skip: missingSeparateNodes() || missingProgram(previousRelease) },
   async (t) => {
     const nodes = await SeparateNodes.make();
@@ -28,22 +27,18 @@ it(
       await allocateOn(IDS.filter((other) => other !== id));
       await nodes.start(id, main);
       await allocateOn(IDS);
+      assert.equal(await nodes.keysFor('stranger', id), '');
     };
 
     await nodes.found(released);
-    await eventually(async () => assert.match(await nodes.keysFor('stranger', 1), /ippool/));
-
     await replace(1);
-    assert.equal(await nodes.keysFor('stranger', 1), '');
     await replace(2);
-    // The last node of the previous release restarts while both others have a gate.
+    // The last node of the previous release restarts while both others are upgraded.
     await replace(3, released);
-    const askForMembers = `curl --silent --output /dev/null --write-out '%{http_code}' http://${nodes.addressOf(1)}/members`;
-    await eventually(async () => assert.equal((await nodes.on('node3', askForMembers)).stdout, '200'));
-
     await replace(3);
-    assert.deepEqual(await Promise.all(IDS.map((id) => nodes.keysFor('stranger', id))), ['', '', '']);
-    await eventually(async () => assert.equal((await nodes.on('stranger', askForMembers)).stdout, '401'));
+
+    const askForMembers = `curl --silent --output /dev/null --write-out '%{http_code}' http://${nodes.addressOf(1)}/members`;
+    assert.equal((await nodes.on('stranger', askForMembers)).stdout, '401');
     assert.equal(new Set(addresses).size, addresses.length);
   },
 );

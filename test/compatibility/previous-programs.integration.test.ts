@@ -10,7 +10,6 @@ import { promisify } from 'node:util';
 import { hostProblemsOf } from '../../src/api/values/host-problems.ts';
 import { Client } from '../../src/client/client.ts';
 import type * as Library from '../../src/library/open.ts';
-import { ippool } from '../cli/in-process.ts';
 import { runHook } from '../config-files/hook-run.ts';
 import { Hypervisor } from '../features/hypervisors/agent/site.ts';
 import { runCli } from '../support/cli.ts';
@@ -62,24 +61,17 @@ describe('the previous release and the current code', { skip: missingProgram(pre
     assert.deepEqual(breaksOf('hook-calls', await hookCallsOf(previousRelease(), CURRENT)), []);
   });
 
-  it("the current hook asks for an upgrade of the previous release's server, and leaves the previous hook able to recover", async (t) => {
+  it("the current hook and that of the previous release offer each other's responses", async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
     t.after(() => rmSync(folder, { recursive: true }));
-    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
+    await withServer(CURRENT, ['--memory'], async ({ url }) => {
       const current = { folder, url, env: { IPPOOL_HYPERVISOR: 'hv1' } };
       const previous = { ...current, wrapper: previousRelease('config/vm-hook.sh') };
-      const pool = async () => (await fetch(`${url}/api/v1/allocations`)).json();
       assert.equal((await runHook(previous, ['start', 'web'])).code, 0);
-      const before = await pool();
+      assert.match((await runHook(current, ['offer'])).stdout, /: 1$/m);
 
-      for (const args of [['start', 'db'], ['offer']]) {
-        const { code, stderr } = await runHook(current, args);
-        assert.equal(code, 1);
-        assert.match(stderr, /upgrade the service to ippool 2\.0\.0/);
-      }
-
-      assert.deepEqual(await pool(), before);
-      assert.match((await runHook(previous, ['offer'])).stdout, /: 1$/m);
+      assert.equal((await runHook(current, ['start', 'db'])).code, 0);
+      assert.match((await runHook(previous, ['offer'])).stdout, /: 2$/m);
     });
   });
 
@@ -93,7 +85,7 @@ describe('the previous release and the current code', { skip: missingProgram(pre
       await client.offer({ host: 'hv1', allocations: [], complete: true });
       await client.allocations.create({ network: 'default', vm_id: 'web', host: 'hv1' });
       assert.match((await previous('status')).stdout, /Nothing needs attention/);
-      assert.deepEqual(JSON.parse((await previous('host', 'list', '--json')).stdout), []);
+      assert.match((await previous('host', 'list')).stdout, /^hv1 /m);
     });
   });
 
@@ -128,95 +120,6 @@ describe('the previous release and the current code', { skip: missingProgram(pre
       assert.match(seen.guest_problems.join(), /It fails/);
       assert.equal(hostProblemsOf(seen)[0].kind, 'dnsmasq');
       await host.stop();
-    });
-  });
-
-  it("the current CLI takes nothing away unasked from the previous release's server", async (t) => {
-    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
-      const run = (line: string) => ippool([...line.split(' '), '--server', url]);
-      const json = async (line: string) => {
-        const { code, stdout, stderr } = await run(`${line} --json`);
-        assert.deepEqual([code, stderr], [0, ''], line);
-        return JSON.parse(stdout);
-      };
-
-      await t.test('tenant set keeps the omitted fields', async () => {
-        await json('tenant set acme --vrf red --quota 5');
-        assert.equal((await json('tenant set acme --vrf blue,red')).addresses, 5);
-        assert.deepEqual((await json('tenant set acme --quota 7')).vrfs.sort(), ['blue', 'red']);
-        assert.deepEqual(JSON.parse((await run('tenant set acme --only --json')).stdout).vrfs, []);
-      });
-
-      await t.test('allocate adds tags and aliases', async () => {
-        assert.deepEqual((await json('allocate --tags printer')).tags, ['printer']);
-        await run('allocate web1 --tags a,b --aliases www');
-        const { tags, aliases } = JSON.parse((await run('allocate web1 --tags a-,c --aliases shop --json')).stdout);
-        assert.deepEqual({ tags, aliases }, { tags: ['b', 'c'], aliases: ['www', 'shop'] });
-        assert.equal((await json('list')).length, 2);
-      });
-
-      await t.test('another command that adds is refused, and its advice works', async () => {
-        for (const line of [
-          'network update default --exclude 172.16.0.99',
-          'allocation edit 172.16.0.2 --tags d',
-          'vm set db1 --network default',
-          'vm set db1 --aliases mail',
-        ]) {
-          const { code, stderr } = await run(line);
-          assert.equal(code, 2, line);
-          assert.match(stderr, /^ippool: The service is too old to change single items.*--only\n$/);
-          assert.equal((await run(`${line} --only`)).code, 0, line);
-        }
-      });
-    });
-  });
-
-  it("a command that is one request today does no more than it is asked to with the previous release's server", async (t) => {
-    await withServer(previousRelease(), ['--memory'], async ({ url }) => {
-      const run = (line: string, env = {}) => ippool([...line.split(' '), '--server', url], { env });
-      const json = async (line: string) => JSON.parse((await run(`${line} --json`)).stdout);
-      await run('network add fd00:1::/64 --name lan6');
-
-      await t.test('release --vm --nic and --network keep the other addresses', async () => {
-        for (const nic of ['eth0', 'eth1']) await run(`allocate web1 -n default,lan6 --nic ${nic}`);
-        assert.equal((await json('release --vm web1 --nic eth1')).released.length, 2);
-        assert.equal((await json('release --vm web1 --network lan6')).released.length, 1);
-        assert.equal((await json('list --vm web1')).length, 1);
-      });
-
-      await t.test('a command that needs the service to merge is refused', async () => {
-        await run('allocate db1 -n default,lan6');
-        await run('provider add lab --type fake --every 0 --only');
-        for (const line of [
-          'allocation edit db1 -d shop',
-          'account set aws:1 --name shop',
-          'policy set lab --approvals two',
-          'rule set lab --severity info',
-          'provider add lab --set subnets=2',
-          'provider limits lab --per-hour 5',
-        ]) {
-          assert.match((await run(line)).stderr, /^ippool: The service is too old to/, line);
-        }
-      });
-
-      await t.test('with --only, such a command works', async () => {
-        for (const line of ['account set aws:1 --regions a', 'provider add lab --type fake --set subnets=2']) {
-          const { code, stderr } = await run(`${line} --only`);
-          assert.equal(code, 0, stderr);
-        }
-      });
-
-      await t.test('allocate --from allocates', async () => {
-        const { code, stderr } = await runCli(['allocate', '--from', '-', '--server', url], { stdin: 'vm_id\nnew1\n' });
-        assert.equal(code, 0, stderr);
-        assert.match(stderr, /ignored: keep_existing/);
-      });
-
-      await t.test('token rotate prints the secret that works', async () => {
-        const first = (await run('token create root --role admin -q')).stdout.trim();
-        const second = (await run('token rotate root -q', { IPPOOL_TOKEN: first })).stdout.trim();
-        assert.equal((await run('token list', { IPPOOL_TOKEN: second })).code, 0);
-      });
     });
   });
 

@@ -1,22 +1,34 @@
 // Upgrades a cluster of the previous release one node at a time, while hosts with the hooks and agents of both releases start VMs.
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
+import { NEWEST } from '../../src/core/store/formats.ts';
+import { segmentFormatOf } from '../../src/features/cluster/log/format.ts';
+import { SEGMENT } from '../../src/features/cluster/log/names.ts';
 import { freePort, HOOK, ipIn, runHook } from '../config-files/hook-run.ts';
 import { Hypervisor } from '../features/hypervisors/agent/site.ts';
+import { LIMIT_MS } from '../support/limit.ts';
 import { missingEtcd } from '../support/programs/etcd-binary.ts';
+import { EtcdGateway } from '../support/programs/etcd-gateway.ts';
 import { startEtcd } from '../support/programs/etcd.ts';
 import { missingPostgres } from '../support/programs/postgres-programs.ts';
 import { Postgres } from '../support/programs/postgres.ts';
-import { previousRelease } from '../support/programs/releases.ts';
+import { previousFormat, previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../support/server.ts';
 import { IS_FULL_SIZE } from '../support/size.ts';
 import { until } from '../support/until.ts';
 import { evaluateIn } from './surface/checkout.ts';
+
+interface Database {
+  /** The flags with which a node uses it. */
+  readonly flags: readonly string[];
+  /** Reads the documents that begin the segments of the log. */
+  segments(): Promise<readonly { value: string | Buffer }[]>;
+}
 
 /** A node of the cluster, whose URL stays the same across restarts. */
 class ClusterNode {
@@ -62,10 +74,6 @@ class Host {
     t.after(() => rmSync(this.#folder, { recursive: true }));
   }
 
-  get hasNote(): boolean {
-    return readdirSync(this.#folder, { recursive: true, encoding: 'utf8' }).some((path) => basename(path) === 'note');
-  }
-
   /** Starts a new VM, and restarts the first one. */
   async startVms(): Promise<void> {
     const vm = `${this.#name}-${this.addresses.size}`;
@@ -105,7 +113,7 @@ class AgentHost {
   }
 }
 
-async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[]): Promise<void> {
+async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[], database: Database): Promise<void> {
   const [a, b] = nodes;
   const early = new Host(t, 'early', a);
   const late = new Host(t, 'late', b);
@@ -116,6 +124,16 @@ async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[
   const startEverywhere = async () => {
     for (const host of [early, late, never, ...agents]) await host.startVms();
   };
+  const startUntilLogHas = async (format: number) => {
+    const hasFormat = async () => {
+      await early.startVms();
+      await never.startVms();
+      const segments = await database.segments();
+      return segments.some(({ value }) => segmentFormatOf({ value: Buffer.from(value) }) === format);
+    };
+    await until(`the log has format ${format}, which can take a minute`, hasFormat, { everyMs: 3000 });
+  };
+  const previous = await previousFormat();
 
   for (const node of nodes) await node.restart(previousRelease('dist/main.js'));
   const client = new Client({ server: a.url });
@@ -124,33 +142,31 @@ async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[
   const release = await evaluateIn(previousRelease(), 'features/hypervisors/agent/agent.ts', exports);
   const hypervisors = [new Hypervisor(t, 'old', a.url, { release }), new Hypervisor(t, 'new', a.url)];
   for (const [index, each] of hypervisors.entries()) agents.push(new AgentHost(await each.start(), 100 * index + 1));
-  await silent.startVms();
   await startEverywhere();
+  // A new cluster may begin with an older format than a site of that release has.
+  await startUntilLogHas(previous.log);
+  await silent.startVms();
 
   await a.restart(MAIN);
   await startEverywhere();
   early.hook = HOOK;
   await startEverywhere();
 
-  // The log still has the old format, so the previous release can rejoin.
+  // The log still has its format, so the previous release can rejoin.
   await b.restart(previousRelease('dist/main.js'));
   await startEverywhere();
-  assert.ok(!early.hasNote);
 
   await b.restart(MAIN);
-  const hasNewFormat = async () => {
-    await early.startVms();
-    await never.startVms();
-    return early.hasNote;
-  };
-  await until('the log has the new format, which takes a minute', hasNewFormat, { everyMs: 3000 });
+  await startUntilLogHas(NEWEST.log);
   await startEverywhere();
 
   late.hook = HOOK;
   await late.call('offer');
   await startEverywhere();
 
-  await assert.rejects(b.restart(previousRelease('dist/main.js')), /exited with 78/);
+  // A node can go back only as long as no newer format exists.
+  const goingBack = b.restart(previousRelease('dist/main.js'));
+  await (previous.log === NEWEST.log ? goingBack.then(startEverywhere) : assert.rejects(goingBack, /exited with 78/));
   for (const node of [b, a]) {
     await node.restart(MAIN);
     await startEverywhere();
@@ -161,10 +177,11 @@ async function assertRollingUpgrade(t: TestContext, nodes: readonly ClusterNode[
   assert.equal(new Set(addresses).size, addresses.length);
 }
 
-async function upgradeOn(t: TestContext, store: readonly string[]): Promise<void> {
-  const nodes = [new ClusterNode('a', await freePort(), store), new ClusterNode('b', await freePort(), store)];
+async function upgradeOn(t: TestContext, database: Database): Promise<void> {
+  const { flags } = database;
+  const nodes = [new ClusterNode('a', await freePort(), flags), new ClusterNode('b', await freePort(), flags)];
   try {
-    await assertRollingUpgrade(t, nodes);
+    await assertRollingUpgrade(t, nodes, database);
   } finally {
     await Promise.all(nodes.map((node) => node.stop()));
   }
@@ -177,7 +194,9 @@ describe(
     it('a rolling upgrade on etcd refuses no start and begins no wait', { skip: missingEtcd() }, async (t) => {
       const etcd = await startEtcd();
       t.after(() => etcd.stop());
-      await upgradeOn(t, ['--etcd', etcd.endpoints.join()]);
+      const gateway = new EtcdGateway(etcd.endpoints[0], LIMIT_MS);
+      const segments = async () => (await gateway.range('/ippool/')).entries.filter(({ key }) => key.includes(SEGMENT));
+      await upgradeOn(t, { flags: ['--etcd', etcd.endpoints.join()], segments });
     });
 
     if (!IS_FULL_SIZE) return;
@@ -188,7 +207,9 @@ describe(
       async (t) => {
         const postgres = await Postgres.start();
         t.after(() => postgres.stop());
-        await upgradeOn(t, ['--postgres', postgres.url]);
+        const query = `SELECT value FROM ippool.document WHERE name LIKE '${SEGMENT}%'`;
+        const segments = async () => (await postgres.sql(query)) as { value: Buffer }[];
+        await upgradeOn(t, { flags: ['--postgres', postgres.url], segments });
       },
     );
   },

@@ -14,7 +14,7 @@ import { missingEtcd } from '../../support/programs/etcd-binary.ts';
 import { startEtcd } from '../../support/programs/etcd.ts';
 import { missingPostgres } from '../../support/programs/postgres-programs.ts';
 import { Postgres } from '../../support/programs/postgres.ts';
-import { previousRelease } from '../../support/programs/releases.ts';
+import { previousFormat, previousRelease } from '../../support/programs/releases.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { MAIN, type Server, startServer } from '../../support/server.ts';
 import { asRecorded } from './answers.ts';
@@ -109,11 +109,14 @@ async function assertWorksBeside(store: readonly string[]): Promise<void> {
 }
 
 describe('the previous release and the newest format', { skip: missingProgram(previousRelease) }, () => {
-  it('the previous release refuses a data folder of the newest format, and changes no file in it', (t) => {
+  const knowsNewest = async () => (await previousFormat()).journal === NEWEST.journal;
+
+  it('the previous release reads a data folder of the newest format if it knows that format, and otherwise refuses it unchanged', async (t) => {
     const source = fixture(`journal/fixture-v${NEWEST.journal}`);
     const dir = folder(t);
     cpSync(source, dir, { recursive: true });
-    assertExits(78, 'serve', '--port', '0', '--data', dir);
+    if (await knowsNewest()) assertExits(0, 'journal', 'verify', dir);
+    else assertExits(78, 'serve', '--port', '0', '--data', dir);
 
     const filesIn = (path: string) =>
       readdirSync(path)
@@ -122,8 +125,9 @@ describe('the previous release and the newest format', { skip: missingProgram(pr
     assert.deepEqual(filesIn(dir), filesIn(source));
   });
 
-  it('the previous release refuses to restore a backup of the newest format', (t) => {
-    assertExits(78, 'restore', fixture(`backup/fixture-v${NEWEST.journal}.gz`), '--db', join(folder(t), 'data'));
+  it('the previous release restores a backup of the newest format if it knows that format, and otherwise refuses it', async (t) => {
+    const backup = fixture(`backup/fixture-v${NEWEST.journal}.gz`);
+    assertExits((await knowsNewest()) ? 0 : 78, 'restore', backup, '--db', join(folder(t), 'data'));
   });
 });
 
