@@ -1,9 +1,7 @@
 // Upgrades a site as docs/operate/upgrade.md describes it, while its domains run. Each test continues from the one before.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { cached } from '../support/programs/cache.ts';
-import type { Hypervisor } from '../support/programs/hypervisor.ts';
-import { missingProgram } from '../support/programs/tools.ts';
+import { type Hypervisor, PACKAGE } from '../support/programs/hypervisor.ts';
 import { sized } from '../support/size.ts';
 import { brokenLinks } from './checks.ts';
 import { compared, domainOf, macOf, Site, uuidOf } from './site.ts';
@@ -14,52 +12,73 @@ const RUNNING = 1;
 const SAVED = 2;
 const STOPPED = 3;
 const DELETED = 4;
+const DOMAINS = [RUNNING, SAVED, STOPPED, DELETED];
 
 const FILTER = 'jq .bindings[].filter /etc/ippool/agent.json';
 
+/** Lets the previous release serve the domains. */
+async function runPreviousRelease(site: Site): Promise<string[]> {
+  for (const host of site.hosts) await host.install(folderOf('previous'));
+  await site.serve({ release: folderOf('previous') });
+  await site.setUp('10.50.0.100-10.50.0.199');
+  await startDomains(site.hv1);
+
+  const ips: string[] = [];
+  for (const number of DOMAINS) [ips[number]] = await site.addressesOf(number);
+  await deleteRunning(site, DELETED);
+  return ips;
+}
+
+/** Gives hv1 the files that 0.1.0 has written for the same domains. Its service and its agent are stopped, and dnsmasq runs. */
+async function unpackFirstRelease({ hv1 }: Site): Promise<string[]> {
+  await startDomains(hv1);
+  await hv1.run(`tar -xf ${PACKAGE}/test/compatibility/hosts/fixture-v0.1.0/libvirt-bridge.tar.gz -C /; mv /var/lib/ippool data
+    systemctl daemon-reload; systemctl enable ippool-agent; systemctl enable --now ippool-dnsmasq@br0`);
+
+  const ips: string[] = [];
+  for (const number of DOMAINS) ips[number] = `10.50.0.${100 + number}`;
+  return ips;
+}
+
+async function startDomains(host: Hypervisor): Promise<void> {
+  for (const number of DOMAINS) {
+    await host.define(domainOf(number));
+    await host.run(`virsh start --paused vm${number}`);
+  }
+  await host.run(`virsh 'managedsave vm${SAVED}; destroy vm${STOPPED}'`);
+}
+
 const ORIGINS = [
   {
-    version: '1.2.0',
-    folder: () => folderOf('previous'),
-    keepsAgentsRunning: true,
-    complaints:
-      /^Hooks: .*outdated.*\nAgent: it still runs another release.*\nsystemd: .*ippool-dnsmasq@.service is outdated$/,
+    origin: 'the previous release',
+    prepare: runPreviousRelease,
+    isRunning: true,
+    // Whether the hooks and units are outdated too depends on what has changed since.
+    complaints: /^(?:Hooks: .*outdated.*\n)*Agent: it still runs another release.*(?:\nsystemd: .* is outdated)*$/,
   },
-  // Only the files of this release meet the current code, because its agents are stopped first.
   {
-    version: '0.1.0',
-    folder: () => cached('release-568267cc'),
-    keepsAgentsRunning: false,
+    origin: 'the files of 0.1.0',
+    prepare: unpackFirstRelease,
+    isRunning: false,
     complaints: /^(?:Hooks: .*outdated.*\n)+Agent: [^]*\ndnsmasq: .*host names/,
   },
 ];
 
-for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.slice(0, 1), ORIGINS)) {
-  describe(`an upgrade in place from ${version}`, { skip: missingUpgrade() || missingProgram(folder) }, () => {
+for (const { origin, prepare, isRunning, complaints } of sized(ORIGINS.slice(0, 1), ORIGINS)) {
+  describe(`an upgrade in place from ${origin}`, { skip: missingUpgrade() }, () => {
     let site: Site;
     let hv1: Hypervisor;
-    const ips: string[] = [];
+    /** The address of each domain, by its number. */
+    let ips: string[];
     before(async () => {
       site = await Site.makeWithoutKeepDhcp();
       ({ hv1 } = site);
-      for (const host of site.hosts) await host.install(folder());
-      await site.serve({ release: folder() });
-      await site.setUp('10.50.0.100-10.50.0.199');
-      for (const number of [RUNNING, SAVED, STOPPED, DELETED]) {
-        await hv1.define(domainOf(number));
-        await hv1.run(`virsh start --paused vm${number}`);
-        [ips[number]] = await site.addressesOf(number);
-      }
-      await hv1.run(`virsh 'managedsave vm${SAVED}; destroy vm${STOPPED}'`);
-      await deleteRunning(site, DELETED);
+      ips = await prepare(site);
     });
     after(() => site.stop());
 
     it('a released address that is held because its guest is still running stays held after the service is upgraded', async () => {
-      if (!keepsAgentsRunning) {
-        for (const host of site.hosts) await host.run('systemctl stop ippool-agent');
-      }
-      await site.stopService();
+      if (isRunning) await site.stopService();
       await site.serve();
       assert.ok(await isHeld(site, ips[DELETED]));
     });
@@ -100,7 +119,7 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
       assert.equal(await hv1.lease('br0', macOf(STOPPED)), ips[STOPPED]);
     });
 
-    if (!keepsAgentsRunning) return;
+    if (!isRunning) return;
 
     it('setup names a copy of the hook from 0.1.0, and leaves the running agent alone until it is gone', async () => {
       const [, hv2] = site.hosts;
@@ -122,8 +141,7 @@ for (const { version, folder, keepsAgentsRunning, complaints } of sized(ORIGINS.
       const [, hv2] = site.hosts;
       const pid = () => hv2.run('cat /var/lib/ippool-dnsmasq/bridge-br0/pid');
       const earlier = await pid();
-      await hv2.install();
-      await hv2.run('ippool setup upgrade');
+      await hv2.run('nft delete table inet ippool-dns-br0; ippool setup upgrade');
       assert.equal(await pid(), earlier);
       for (const host of [hv1, hv2]) {
         assert.match(await host.run('nft list table inet ippool-dns-br0'), /10\.50\.0\.0\/24 accept/);
