@@ -47,7 +47,7 @@ export class HealthyRun {
 
     const vm = this.#random.pick(site.running);
     if (draw < 7) return site.start(this.#random.pick([vm, ...site.stopped]));
-    const mayBeUnheard = !site.hasOldHooks && site.vms.indexOf(vm) % 2 === 0;
+    const mayBeUnheard = site.vms.indexOf(vm) % 2 === 0;
     if (draw < 8) return mayBeUnheard ? site.endUnheard(vm, 'destroy') : site.destroy(vm);
     if (draw < 9) return site.offer(host);
     if (draw < 10 && mayBeUnheard) return site.endUnheard(vm, 'stop');
@@ -57,7 +57,7 @@ export class HealthyRun {
   /** Each host's next call repeats the releases that have failed. */
   async #checkLeaks(): Promise<void> {
     const { site } = this;
-    if (site.mode === 'never' || site.hasOldHooks) return;
+    if (site.mode === 'never') return;
 
     for (const host of this.#hosts) await site.offer(host);
     for await (const { vm_id, ip } of this.#service.client.allocations.list()) {

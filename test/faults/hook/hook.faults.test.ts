@@ -15,7 +15,7 @@ const OPTIONS = { skip: missingTools({ curl: 'curl' }) || missingProgram(previou
 const KINDS: Record<string, SiteKind> = {
   'the hook': {},
   'the hook and host tokens': { hasTokens: true },
-  'the hook of 1.2.0': { hasOldHooks: true },
+  "the previous release's hook": { hasOldHooks: true },
 };
 
 /** Runs the seeds of one kind of run. @param cases what any 200 seeds must reach */
@@ -65,7 +65,7 @@ for (const [name, kind] of Object.entries(KINDS)) {
   );
 }
 
-for (const name of ['the hook', 'the hook of 1.2.0']) {
+for (const name of ['the hook', "the previous release's hook"]) {
   seeds(
     `with ${name}, repeated losses share no address without a warning, and the remedies work`,
     name === 'the hook' ? sized(3, 200) : sized(1, 40),

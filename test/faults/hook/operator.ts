@@ -1,6 +1,5 @@
 // What an operator does who knows the guests, and has read only docs/operate/recovery.md and the hook's warnings.
 import assert from 'node:assert/strict';
-import { ApiError } from '../../../src/client/errors.ts';
 import type { Site, Vm } from './site.ts';
 
 /** The remedies have failed if the warnings outlast this many of them. */
@@ -10,23 +9,6 @@ const MAX_REMEDIES = 40;
 export async function recover(site: Site, hosts: readonly string[]): Promise<void> {
   for (const host of hosts) await site.offer(host);
   for (const vm of site.running) if (vm.hasMoved) await site.start(vm);
-
-  // Exception: the hook of 1.2.0 forgets a stopped guest at a reboot.
-  if (site.mode === 'stop') return;
-  for (const vm of site.stopped) if (vm.ip !== undefined && vm.isForgotten) await allocateByHand(site, vm);
-}
-
-async function allocateByHand(site: Site, { id, ip, host }: Vm): Promise<void> {
-  site.steps.push(`ippool allocate --vm ${id} --ip ${ip} --host ${host}`);
-  try {
-    await site.service.client.allocations.create({ network: 'default', vm_id: id, ip, host });
-  } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 409) throw error;
-
-    // The refusal is a warning too, so the operator gives the guest the address of its next start.
-    site.steps.push(`    ${error.message}`);
-    site.find(id).ip = undefined;
-  }
 }
 
 /** Follows the remedies until no start warns. No two running guests may then share an address. */

@@ -18,7 +18,7 @@ export type ReleaseMode = 'destroy' | 'stop' | 'never';
 export interface SiteKind {
   /** Whether each host has a token with `--own`. */
   readonly hasTokens?: boolean;
-  /** Whether the hosts run the hook of 1.2.0 until they are upgraded. */
+  /** Whether the hosts run the hook of the previous release until they are upgraded. */
   readonly hasOldHooks?: boolean;
 }
 
@@ -30,8 +30,6 @@ export interface Vm {
   state: 'running' | 'stopped' | 'gone';
   /** The address with which the guest has booted last. */
   ip?: string;
-  /** Whether its host has rebooted since the VM started, and runs the hook of 1.2.0. */
-  isForgotten?: boolean;
   /** Whether it has ended without a call of the hook, in a crash or a reboot. */
   hasCrashed?: boolean;
   /** Whether it has come from another host. */
@@ -53,7 +51,6 @@ export class Site {
   readonly service: Service;
   readonly mode: ReleaseMode;
   readonly hasTokens: boolean;
-  readonly hasOldHooks: boolean;
   readonly vms: Vm[] = [];
   readonly steps: string[] = [];
   /** False after a loss, a restore, or an expired history. */
@@ -68,13 +65,14 @@ export class Site {
   refusal: RegExp | undefined;
   /** False if the run has a stricter check of its own. */
   checksSharing = true;
+  readonly #hasOldHooks: boolean;
   readonly #upgraded = new Set<string>();
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-hook-'));
   readonly #count: (name: string) => void;
 
   constructor(service: Service, mode: ReleaseMode, count: (name: string) => void, kind: SiteKind = {}) {
     this.hasTokens = kind.hasTokens ?? false;
-    this.hasOldHooks = kind.hasOldHooks ?? false;
+    this.#hasOldHooks = kind.hasOldHooks ?? false;
     this.service = service;
     this.mode = mode;
     this.#count = count;
@@ -112,7 +110,7 @@ export class Site {
 
     if (this.checksSharing) this.#checkAddress(vm, ip);
     vm.hasMoved ||= host !== vm.host;
-    Object.assign(vm, { host, ip, state: 'running', isForgotten: false, hasCrashed: false });
+    Object.assign(vm, { host, ip, state: 'running', hasCrashed: false });
     this.toRestart.delete(vm);
   }
 
@@ -184,11 +182,9 @@ export class Site {
   reboot(host: string): void {
     this.steps.push(`${host} reboots`);
     rmSync(join(this.#folder, host, 'run'), { recursive: true, force: true });
-    const isForgotten = this.#hasOldHook(host);
     for (const vm of this.vms) {
-      if (isForgotten) vm.printed.delete(host);
       if (vm.host === host && vm.state === 'running') vm.hasCrashed = true;
-      if (vm.host === host && vm.state !== 'gone') Object.assign(vm, { state: 'stopped', isForgotten });
+      if (vm.host === host && vm.state !== 'gone') vm.state = 'stopped';
     }
   }
 
@@ -196,16 +192,10 @@ export class Site {
     this.#upgraded.add(host);
   }
 
-  #hasOldHook(host: string): boolean {
-    return this.hasOldHooks && !this.#upgraded.has(host);
-  }
-
   /** Runs a timer that reads another folder than the starts, once a start has chosen one. It must never speak for its host. */
   async runStrayTimer(host: string): Promise<void> {
     const hasStarted = this.service.events.some((event) => event.type === 'ip_allocated' && event.host === host);
-    if (hasStarted && !this.#hasOldHook(host)) {
-      await this.#run(host, ['offer'], { IPPOOL_RUN_DIR: '/var/lib/stray', HOME: '/' });
-    }
+    if (hasStarted) await this.#run(host, ['offer'], { IPPOOL_RUN_DIR: '/var/lib/stray', HOME: '/' });
   }
 
   /** Runs the command that the host's last call has advised for the responses of another URL. Returns whether there was one. */
@@ -283,7 +273,7 @@ export class Site {
   }
 
   async #noteCopies(host: string): Promise<void> {
-    if (this.isHealthy || this.#hasOldHook(host)) return;
+    if (this.isHealthy) return;
 
     // Exception: if a restore has undone the release of a deleted VM, its host saves the address again.
     for await (const allocation of this.service.client.allocations.list()) {
@@ -311,7 +301,7 @@ export class Site {
   async #run(host: string, args: string[], changes: Env = {}): Promise<Outcome> {
     this.service.pass(1000);
     const env = {
-      HOOK: this.#hasOldHook(host) ? previousRelease('config/vm-hook.sh') : HOOK,
+      HOOK: this.#hasOldHooks && !this.#upgraded.has(host) ? previousRelease('config/vm-hook.sh') : HOOK,
       MACHINE: join(this.#folder, host),
       IPPOOL_HYPERVISOR: host,
       IPPOOL_RELEASE: this.mode,

@@ -53,8 +53,7 @@ export class UnattendedRun {
     this.#loss = LOSSES[seed % LOSSES.length];
     this.#count = count;
 
-    // The hook of 1.2.0 does not tell the server that stopping releases.
-    const mode = kind.hasOldHooks ? 'destroy' : MODES[seed % MODES.length];
+    const mode = MODES[seed % MODES.length];
     const network = this.#random.pick(NETWORKS);
     this.#service = new Service({ cidr: CIDR, ...network });
     this.site = new Site(this.#service, mode, count, kind);
@@ -99,13 +98,13 @@ export class UnattendedRun {
     if (site.running.length + site.stopped.length < MAX_VMS && draw < 7) return this.#start(this.#newVm());
     if (vm.state === 'stopped') return this.#start(vm);
     if (draw < 4) return site.stop(vm);
-    if (draw < 7 && !this.#hasMarker && !site.hasOldHooks) {
+    if (draw < 7 && !this.#hasMarker) {
       this.#hasMarker = true;
       return site.endUnheard(vm, 'destroy');
     }
     if (draw < 7) return site.destroy(vm);
     if (draw < 9 && host !== vm.host && !site.hasTokens) return this.#migrate(vm, host);
-    if (draw < 10 && !site.hasOldHooks) return site.reboot(host);
+    if (draw < 10) return site.reboot(host);
     if (draw < 11) return site.runStrayTimer(host);
     return this.#restart();
   }
@@ -174,7 +173,7 @@ export class UnattendedRun {
     const { site } = this;
     const draw = this.#random.below(5);
     const moved = site.running.find((vm) => vm.formerHost && !this.#knowledge.excuseFor(vm.host));
-    if (draw === 1 && moved && !site.hasOldHooks && this.#loss !== 'restore under a new URL') {
+    if (draw === 1 && moved && this.#loss !== 'restore under a new URL') {
       const host = moved.formerHost;
       delete moved.formerHost;
       return site.destroyCopy(moved, host);
@@ -212,7 +211,7 @@ export class UnattendedRun {
     const isKnown = former !== undefined && site.mode !== 'stop';
     if (hasStarted) {
       this.#knowledge.noteStart(host, !isKnown);
-      if (!isKnown || !site.hasOldHooks) this.#knowledge.giveNote(host);
+      this.#knowledge.giveNote(host);
       this.#checkAddress(vm);
     }
     if (site.isHealthy) return;
@@ -223,8 +222,7 @@ export class UnattendedRun {
       assert.ok(hasStarted && vm.ip === former, `${vm.id} has not started with ${former}`);
     }
 
-    // A start with the hook of 1.2.0 does not say that it has offered everything.
-    if (!site.hasOldHooks && !this.#followNewUrl(host)) this.#silent.delete(host);
+    if (!this.#followNewUrl(host)) this.#silent.delete(host);
   }
 
   /** A host's own token cannot end the outdated record of another host's VM, so an operator must follow the warning. */
