@@ -4,44 +4,30 @@ import { sdnConfig } from '../features/hypervisors/agent/proxmox/root.ts';
 import { missingHypervisor } from '../support/programs/hypervisor.ts';
 import { macOf, makeNode, reconciled } from './node.ts';
 
-/** Takes the place of an agent of version 0.3.0 for one request of its status. */
-const OLD_AGENT = `const server = require('node:http').createServer((_, response) => {
-  response.setHeader('connection', 'close').end('{"agent":{"version":"0.3.0"}}');
-  server.close();
-});
-server.listen('/run/ippool-agent/agent.sock');
-`;
-
 it(
-  'after an upgrade from 0.3.0, existing DHCP guests in a Proxmox SDN vnet get no address from ippool until setup imports their leases',
+  'with the setting exact_name from an earlier upgrade, existing DHCP guests in a Proxmox SDN vnet get no address from ippool until setup imports their leases',
   { skip: missingHypervisor() },
   async (t) => {
     const node = await makeNode('pve1');
     t.after(() => node.stop());
     node.write('sdn', sdnConfig({ office: 20 }));
-    node.write('old-agent.cjs', OLD_AGENT);
     node.write('leases', `0 ${macOf(101)} 10.20.0.37 * *\n`);
     await node.run(`mkdir /etc/pve/sdn; cp sdn /etc/pve/sdn/.running-config
     ip link add vmbr0v20 up address 02:00:00:00:01:20 type bridge; ip address add 10.20.0.11/24 dev vmbr0v20
     qm create 100 --net0 virtio=${macOf(100)},bridge=vmbr0,tag=20
     ippool setup proxmox --all-guests --bridge vmbr0v20 --range 10.20.0.100-10.20.0.199 --gateway 10.20.0.1`);
-    const upgrade = () =>
-      node.run(`rm -f /run/ippool-agent/agent.sock; node old-agent.cjs &>/dev/null </dev/null &
-      until [ -S /run/ippool-agent/agent.sock ]; do sleep 0.05; done; ippool setup upgrade`);
     const allocated = async () => {
       await reconciled(node);
       return (JSON.parse(await node.run('ippool list --json')) as { ip: string }[]).map(({ ip }) => ip).sort();
     };
     assert.deepEqual(await allocated(), ['10.20.0.100']);
 
-    await node.run('systemctl stop ippool-agent');
-    assert.doesNotMatch(await upgrade(), /agent\.json/);
+    await node.run(`systemctl stop ippool-agent
+    jq '.bindings[].exact_name = true' /etc/ippool/agent.json > edited; cp edited /etc/ippool/agent.json`);
     await node.run(`qm create 101 --net0 virtio=${macOf(101)},bridge=office
     qm create 102 --net0 virtio=${macOf(102)},bridge=office --ipconfig0 ip=10.20.0.150/24`);
-    const output = await upgrade();
-    await node.run('ippool setup proxmox');
+    await node.run('ippool setup upgrade; ippool setup proxmox');
     assert.deepEqual(await allocated(), ['10.20.0.100', '10.20.0.150']);
-    assert.match(output.replaceAll(/\s+/g, ' '), /VM 101\b.*ippool setup proxmox --bridge vmbr0v20 --sweep/);
 
     await node.run('ippool setup proxmox --bridge vmbr0v20 --leases leases');
     assert.deepEqual(await allocated(), ['10.20.0.100', '10.20.0.150', '10.20.0.37']);

@@ -24,29 +24,7 @@ export async function checksumSteps(segments: readonly SetupSegment[], programs:
   if (programs.find('iptables') === undefined) return [];
   const units = segments.filter(needsChecksums).map(({ bridge }) => checksumUnit(bridge, programs));
   const starts = await Promise.all(units.map((unit) => unit.startSteps(false)));
-  return [...(units[0]?.installSteps() ?? []), ...starts.flat(), ...(await checksumMoveSteps(segments, programs))];
-}
-
-/** Removes the rules that an earlier release's running unit has added to nftables. The current unit must be installed first. */
-export async function checksumMoveSteps(segments: readonly SetupSegment[], programs: Programs): Promise<SetupStep[]> {
-  if (programs.find('iptables-nft') === undefined) return [];
-  const steps: SetupStep[] = [];
-  for (const { bridge } of segments.filter(needsChecksums)) {
-    const unit = checksumUnit(bridge, programs);
-    // Skip an inactive unit, because a checksum rule in nftables was then added by the user.
-    if (!unit.text('planned').includes(`=-${LEGACY} `) || !(await unit.isActive())) continue;
-    const rule = ['POSTROUTING', '-o', bridge, '-p', 'udp', '--dport', '68', '-j', 'CHECKSUM', '--checksum-fill'];
-    const isIn = async (program: 'iptables-nft' | typeof LEGACY) =>
-      (await programs.attempt(program, ...MANGLE, '--check', ...rule)).isSuccess;
-    if (!(await isIn('iptables-nft'))) continue;
-    const run = async () => {
-      await unit.launchStep('Restart').run();
-      // Delete the nftables rule only if the restart has added the legacy rule, because a kernel may lack the legacy tables.
-      if (await isIn(LEGACY)) await programs.run('iptables-nft', ...MANGLE, '--delete', ...rule);
-    };
-    steps.push({ text: `Move the checksum rule of ${bridge} out of nftables, so that a saved ruleset loads`, run });
-  }
-  return steps;
+  return [...(units[0]?.installSteps() ?? []), ...starts.flat()];
 }
 
 export async function checksumRemovalSteps(segment: SetupSegment, programs: Programs): Promise<SetupStep[]> {

@@ -197,7 +197,7 @@ export async function planSegments(
     const adopted = isAdopted ? planOf([]) : await adoption.plan(current, site, served);
     adoptions.push(...adopted.steps);
 
-    // An upgrade sets `exact_name` to leave some guests unserved (outdated/exact-names.ts). Drop it once setup has sought their addresses.
+    // An earlier upgrade may have set `exact_name` to leave some guests unserved. Drop it once setup has sought their addresses.
     const isSurveyed = !isAdopted && setup.input.text('bridge') === segment.bridge;
     const { exact_name } = served.find((each) => bindingLabelOf(each) === bindingLabelOf(segment)) ?? {};
     own.push({

@@ -75,11 +75,6 @@ export function readRecord(path = RECORD_PATH): SetupRecord {
   return { segments, has_token: has_token === true, has_service: has_service === true, ...(server && { server }) };
 }
 
-/** Whether setup.json was written by 0.1.0, which stored no version. */
-export function isUnversionedRecord(): boolean {
-  return existsSync(RECORD_PATH) && fieldsOf(RECORD_PATH).version === undefined;
-}
-
 function fieldsOf(path: string): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(readSettingsText(path, 'setup.json')) as object) };

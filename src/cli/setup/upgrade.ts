@@ -1,15 +1,14 @@
 import { existsSync } from 'node:fs';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
 import { agentUnit } from './agent.ts';
-import { checksumMoveSteps, checksumSteps, checksumUnit } from './checksums.ts';
+import { checksumUnit } from './checksums.ts';
 import { dnsmasqUnit, dnsRuleSteps } from './dnsmasq.ts';
 import { repointingSteps, shadowingProgram } from './installation.ts';
 import { allHooks, planHooks, versionlessHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
-import { planExactNames } from './outdated/exact-names.ts';
 import type { Programs } from './programs.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
-import { isUnversionedRecord, readRecord, recordSteps } from './record.ts';
+import { readRecord, recordSteps } from './record.ts';
 import { backupUnits } from './server/backups.ts';
 import { planNodeUpgrade } from './server/node/upgrade.ts';
 import { joinPlans, planOf, setupRefusal, type StepPlan } from './steps.ts';
@@ -34,15 +33,9 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   const hooks = isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planHookUpgrade(programs) : planOf([]);
 
   return joinPlans(
-    // A setup without a version had no checksum units. After any later setup, a stopped unit was turned off by the user.
-    planOf(
-      isUnversionedRecord()
-        ? await checksumSteps(record.segments, programs)
-        : [...checksumUnit('', programs).updateSteps(), ...(await checksumMoveSteps(record.segments, programs))],
-    ),
+    planOf(checksumUnit('', programs).updateSteps()),
     planOf(migration),
     await planServiceUpgrade(programs),
-    isBound && existsSync(DEFAULT_SETTINGS_FILE) ? await planExactNames() : planOf([]),
     // The hooks come before the agent, which refuses the starts of an outdated one.
     planOf(allHooks().flatMap(repointingSteps)),
     hooks,
@@ -69,7 +62,7 @@ async function planAgentUpgrade(programs: Programs, hooks: StepPlan): Promise<St
   return planOf([...unit.updateSteps(), unit.launchStep('Restart')]);
 }
 
-/** The hooks of 1.2.0 work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
+/** The previous release's hooks work with this agent, so a failure here becomes a note, and does not block the rest of the upgrade. */
 async function planHookUpgrade(programs: Programs): Promise<StepPlan> {
   try {
     const settings = readSettings();
