@@ -44,13 +44,13 @@ read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id || boot=''
 # The hook works inside its folder, so relative paths become absolute.
 case ${IPPOOL_CACERT:-} in '' | /*) cacert=${IPPOOL_CACERT:-} ;; *) cacert=$PWD/$IPPOOL_CACERT ;; esac
 case ${IPPOOL_RUN_DIR:-} in
-  '' | /run/ippool-vm-hook) run_dir='' ;; # the default of release 1.2.0, which its settings file spells out
+  '' | /run/ippool-vm-hook) run_dir='' ;; # the former default, which older settings files spell out
   /*) run_dir=$IPPOOL_RUN_DIR ;;
   *) run_dir=$PWD/$IPPOOL_RUN_DIR ;;
 esac
 
 unusable='' # why the hook cannot use its folder
-adopted=''  # the files of release 1.2.0 that this call has copied
+adopted=''  # the files that this call has copied from a folder of the former layout
 key=''      # the VM's part of a file name; empty if the VM can have no files
 lock=''     # exists while this process releases the VM
 spent=0     # milliseconds
@@ -70,11 +70,6 @@ warn() {
 
 usage() {
   fail 'usage: vm-hook.sh start|migrate-begin|migrate-end VM_ID [HOSTNAME] | vm-hook.sh stop|destroy VM_ID [IP] | vm-hook.sh offer|--help' 2
-}
-
-# refuse_former_name OLD VALUE NEW: to ignore a variable of release 1.2.0 would give VMs other addresses.
-refuse_former_name() {
-  [ -z "$2" ] || fail "this script no longer reads $1: rename it to $3. If $1 is meant for the server, set $3 too" 2
 }
 
 # Warns about defaults that are probably not what the user wants.
@@ -157,7 +152,7 @@ open_folder() {
   [ -n "$run_dir" ] || adopt /run/ippool-vm-hook /dev/shm/ippool-vm-hook-*
 }
 
-# adopt BASE…: copies the responses that release 1.2.0 has saved since the last boot. The server then renames them.
+# adopt BASE…: copies this boot's responses from the layout of releases before 2.0.0, HOST@BOOT_ID/URL. The server then renames them.
 adopt() {
   for old_base; do
     for old in "$old_base/$host_name@$boot"/*; do
@@ -322,7 +317,7 @@ finish() {
     :*) fail "status $status from $url" ;;
   esac
 
-  # A timer may run this script while the starts still use that of 1.2.0, so it leaves their files.
+  # A timer may have a newer copy of this script than the calls that stop the VMs, so an offer leaves the adopted files.
   [ "$route" = offer ] || [ -n "$unusable" ] || remove "$adopted"
   printf %s "$warnings" >&2
   [ "$verdict" = ok ] || fail "${failure:-status $status from $url}"
@@ -489,7 +484,9 @@ start() {
   shift 3
   [ $# -gt 0 ] || set -- "${IPPOOL_MAC:-}"
 
-  [ -n "${IPPOOL_VM_NETWORK:-}" ] || refuse_former_name IPPOOL_NETWORK "${IPPOOL_NETWORK:-}" IPPOOL_VM_NETWORK
+  # A caller that still uses the variable's former name would silently get the network "default".
+  [ -n "${IPPOOL_VM_NETWORK:-}" ] || [ -z "${IPPOOL_NETWORK:-}" ] ||
+    fail 'IPPOOL_NETWORK is a setting of the server: rename it to IPPOOL_VM_NETWORK, or set both' 2
   number=0 all_networks=''
   for mac; do # replaces each MAC with the fields of its NIC
     shift
@@ -541,7 +538,7 @@ offer() {
 # No start has used this folder, so look for signs that the starts have other settings.
 check_settings() {
   for file in "$base"/*/"${folder##*/}"/*.json; do
-    case ${file#"$base"/} in *@"$boot"/*) ;; *@*/*) continue ;; esac # 1.2.0's folder of an earlier boot
+    case ${file#"$base"/} in *@"$boot"/*) ;; *@*/*) continue ;; esac # a folder of the former layout, from an earlier boot
     [ ! -e "$file" ] || fail "nothing was offered, because $hypervisor has no responses, but ${file%/*/*} has some.
 Set IPPOOL_HYPERVISOR to the name with which the VMs are started. If several hosts share this folder, give each its own IPPOOL_RUN_DIR."
   done
@@ -585,7 +582,6 @@ case ${IPPOOL_TAKE_OVER:-0} in
   *) fail "IPPOOL_TAKE_OVER is $IPPOOL_TAKE_OVER: it must be 1 or 0" 2 ;;
 esac
 [ $# -eq 1 ] || [ -n "${2:-}" ] || usage
-[ -n "${IPPOOL_HYPERVISOR:-}" ] || refuse_former_name IPPOOL_HOST "${IPPOOL_HOST:-}" IPPOOL_HYPERVISOR
 check_defaults
 umask 077
 trap '[ ! -e "$lock" ] || remove "$lock"' EXIT

@@ -74,11 +74,6 @@ usage() {
   fail 'usage: vm-run.sh run ID [--bridge BRIDGE] [--user USER] [--keep] [--take-over] -- COMMAND... | vm-run.sh reap' 2
 }
 
-# refuse_former_name OLD VALUE NEW: to ignore a variable of release 1.2.0 would give VMs other addresses.
-refuse_former_name() {
-  [ -z "$2" ] || fail "this script no longer reads $1: rename it to $3. If $1 is meant for the server, set $3 too" 2
-}
-
 # The service
 
 # Warns about defaults that are probably not what the user wants.
@@ -527,7 +522,9 @@ finish() {
 
 run() {
   failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false ip='' lifetime=''
-  [ -n "${IPPOOL_VM_NETWORK:-}" ] || refuse_former_name IPPOOL_NETWORK "${IPPOOL_NETWORK:-}" IPPOOL_VM_NETWORK
+  # A caller that still uses the variable's former name would silently get the network "default".
+  [ -n "${IPPOOL_VM_NETWORK:-}" ] || [ -z "${IPPOOL_NETWORK:-}" ] ||
+    fail 'IPPOOL_NETWORK is a setting of the server: rename it to IPPOOL_VM_NETWORK, or set both' 2
   network=${IPPOOL_VM_NETWORK:-default}
   [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
   id=${1:-}
@@ -650,7 +647,6 @@ reap() {
 
 case $seconds in '' | 0* | *[!0-9]*) fail "IPPOOL_SECONDS is $seconds: it must be a positive number of seconds" 2 ;; esac
 case ${IPPOOL_RELEASE:-destroy} in destroy | stop | never) ;; *) fail "IPPOOL_RELEASE is $IPPOOL_RELEASE: it must be destroy, stop, or never" 2 ;; esac
-[ -n "${IPPOOL_HYPERVISOR:-}" ] || refuse_former_name IPPOOL_HOST "${IPPOOL_HOST:-}" IPPOOL_HYPERVISOR
 case $host in *[[:space:][:cntrl:]]*) fail "the host name \"$host\" has a space or a control character: set IPPOOL_HYPERVISOR to another" 2 ;; esac
 case ${1:-}:$# in
   run:*) shift && run "$@" ;;

@@ -19,9 +19,6 @@ fail() {
   exit 1
 }
 
-[ -n "$chosen" ] || [ -z "${IPPOOL_HOST:-}" ] ||
-  fail 'IPPOOL_HOST is a setting of the server: set IPPOOL_HYPERVISOR instead.'
-
 # send METHOD PATH [BODY]: prints the response. Neither the body nor the token
 # is an argument of curl: a list can be too long, and ps would show the token.
 send() {

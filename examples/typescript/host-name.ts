@@ -5,9 +5,6 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 
 const chosen = process.env.IPPOOL_HYPERVISOR;
-if (!chosen && process.env.IPPOOL_HOST) {
-  throw new Error('IPPOOL_HOST is a setting of the server: set IPPOOL_HYPERVISOR instead.');
-}
 
 /**
  * Stores the name under which ippool records the VMs of a folder, unless it has one. A new container thus keeps the name. It is

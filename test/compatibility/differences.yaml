@@ -3,3 +3,5 @@
 #
 # 'The flag `--old` is gone':
 #   - commands > serve > flags > --old VALUE is gone
+'The scripts and examples ignore `IPPOOL_HOST`':
+  - (hook|scripts > [\w./-]+) > reads > IPPOOL_HOST is gone

@@ -127,7 +127,7 @@ describe('the default folder of config/vm-hook.sh', { skip }, () => {
       fs.cpSync(new URL(`../compatibility/hook/fixture-v1.2.0/${name}`, import.meta.url), saved);
       const [original] = responses();
 
-      // An offer leaves the original, because the starts may still use an older copy of the hook.
+      // An offer leaves the original, because the host's other calls may still use an older copy of the hook.
       for (let round = 0; round < 2; round++) await hook('offer', env);
       assert.deepEqual(responses(), [original, '/var/lib/ippool-vm-hook web']);
       await hook('start new', env);

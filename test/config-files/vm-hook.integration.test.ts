@@ -141,16 +141,11 @@ describe('config/vm-hook.sh', { skip: missingTools({ curl: 'curl' }) }, () => {
     assert.deepEqual(await list(), []);
   });
 
-  it('vm-hook.sh refuses the former name of a variable without its successor, and allocates nothing', async () => {
+  it('vm-hook.sh refuses IPPOOL_NETWORK without its successor, instead of allocating in the default network', async () => {
     const before = await allocations();
-    for (const [env, advice] of [
-      [{ IPPOOL_HOST: 'hv1', IPPOOL_HYPERVISOR: '' }, /IPPOOL_HOST: rename it to IPPOOL_HYPERVISOR/],
-      [{ IPPOOL_NETWORK: 'six' }, /IPPOOL_NETWORK: rename it to IPPOOL_VM_NETWORK/],
-    ] as const) {
-      const { code, stderr } = await hookWith(env, 'start', 'vm-former');
-      assert.equal(code, 2);
-      assert.match(stderr, advice);
-    }
+    const { code, stderr } = await hookWith({ IPPOOL_NETWORK: 'six' }, 'start', 'vm-former');
+    assert.equal(code, 2);
+    assert.match(stderr, /rename it to IPPOOL_VM_NETWORK/);
     assert.deepEqual(await allocations(), before);
   });
 

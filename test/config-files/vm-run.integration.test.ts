@@ -233,9 +233,8 @@ describe('config/vm-run.sh', { skip }, () => {
     await assertNothingLeft();
   });
 
-  it('vm-run.sh refuses the former name of a variable, unless its successor is set', async () => {
+  it('vm-run.sh refuses IPPOOL_NETWORK, unless its successor is set', async () => {
     await assertRefused('IPPOOL_NETWORK=shared vm-run.sh run a -- true', 2, /rename it to IPPOOL_VM_NETWORK/);
-    await assertRefused('IPPOOL_HYPERVISOR= IPPOOL_HOST=h1 vm-run.sh reap', 2, /rename it to IPPOOL_HYPERVISOR/);
 
     const variables = 'IPPOOL_HYPERVISOR=h1 IPPOOL_VM_NETWORK=shared IPPOOL_HOST=0.0.0.0 IPPOOL_NETWORK=10.200.0.0/25';
     await start('a --bridge br0', variables); // only the network "shared" works with a bridge

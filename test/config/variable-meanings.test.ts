@@ -34,8 +34,8 @@ const scripts = () =>
 const commands = () => variablesIn(['src/cli'], /\/(?:connect\/.*|command|agent)\.ts$/, /\b(IPPOOL_[A-Z_]*[A-Z])\b/g);
 
 describe('the meanings of a variable', () => {
-  it("the scripts read none of the server's variables, except to refuse two former names", () => {
-    assert.deepEqual(shared(scripts(), server()), ['IPPOOL_HOST', 'IPPOOL_NETWORK']);
+  it("the scripts read none of the server's variables, except to refuse a former name", () => {
+    assert.deepEqual(shared(scripts(), server()), ['IPPOOL_NETWORK']);
     // vm-hook.sh appends the number of an interface.
     assert.deepEqual(
       server().filter((name) => /^IPPOOL_NETWORK_\d/.test(name)),
@@ -43,9 +43,9 @@ describe('the meanings of a variable', () => {
     );
   });
 
-  it('the scripts and the commands share only the way to the service, and an older name', () => {
+  it('the scripts and the commands share only the way to the service', () => {
     // Each side reads the other's IPPOOL_SERVER or IPPOOL_URL only to warn that it has no effect.
-    const expected = ['IPPOOL_CACERT', 'IPPOOL_HOST', 'IPPOOL_SERVER', 'IPPOOL_TOKEN', 'IPPOOL_URL'];
+    const expected = ['IPPOOL_CACERT', 'IPPOOL_SERVER', 'IPPOOL_TOKEN', 'IPPOOL_URL'];
     assert.deepEqual(shared(scripts(), commands()), expected);
   });
 

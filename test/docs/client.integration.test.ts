@@ -230,9 +230,6 @@ describe(PAGE, () => {
     await mounted.main('create');
     await assert.rejects(unmounted.main('create'), /ippool has VMs of hv1/);
     await assert.rejects(unmounted.main('clean-up'), /\.host is missing/);
-
-    Object.assign(unmounted.options.env, { IPPOOL_HYPERVISOR: '', IPPOOL_HOST: 'hv1' });
-    await assert.rejects(unmounted.main('create'), /set IPPOOL_HYPERVISOR instead/);
   });
 
   it('the orchestrator advises NODE_EXTRA_CA_CERTS for an unknown CA, but not for a certificate for another host name', async (t) => {

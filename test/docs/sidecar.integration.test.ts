@@ -171,9 +171,6 @@ describe(PAGE, { skip }, () => {
       /^Started web1 .*\nDeleted web1\n$/,
     );
     assert.match(await run('IPPOOL_HYPERVISOR=hv-2 ./clean-up.sh'), /IPPOOL_HYPERVISOR is ignored, .* hv-1/);
-    // The former name is refused only without its successor.
-    assert.equal(await run('IPPOOL_HOST=hv-2 ./clean-up.sh'), '');
-    assert.match(await run('IPPOOL_HYPERVISOR= IPPOOL_HOST=hv-2 ./clean-up.sh 2>&1 || true'), /set IPPOOL_HYPERVISOR/);
 
     const plain = 'IPPOOL_TOKEN=$(cat admin.token) ippool token create plain --role allocator --quiet';
     assert.match(await run(`IPPOOL_TOKEN=$(${plain}) ./start-vm.sh web2`), /did not accept the list.*\nStarted web2/);
