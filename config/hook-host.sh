@@ -112,7 +112,7 @@ read_settings() {
   are_settings_read=true
 }
 
-# refuse_former_name OLD NEW: fails if the settings or libvirt's wrapper have only a variable's name from release 1.2.0.
+# refuse_former_name OLD NEW: fails if the settings or libvirt's wrapper have only the name that a variable had before 2.0.0.
 refuse_former_name() {
   # The settings may include other files, so only their values are certain.
   if $are_settings_read && eval "[ -n \"\${$1:-}\" ] && [ -z \"\${$2:-}\" ]"; then
@@ -124,7 +124,7 @@ refuse_former_name() {
   fail "$file sets $1, which this version's scripts no longer read: rename it to $2, and repeat this command"
 }
 
-# The hook refuses such names, so every start would fail.
+# With such a name, every start would fail, or the VMs would be recorded under another host name.
 refuse_former_names() {
   refuse_former_name IPPOOL_HOST IPPOOL_HYPERVISOR
   refuse_former_name IPPOOL_NETWORK IPPOOL_VM_NETWORK
@@ -145,10 +145,9 @@ END
 
 # libvirt
 
-# Whether libvirt's hook is our wrapper: a shipped one, or the one from the manual of 1.2.0, unchanged.
+# Whether libvirt's hook is a wrapper that this script has installed.
 is_our_wrapper() {
-  grep -qs "^# The libvirt wrapper of ippool's generic hook" "$hooks/qemu" ||
-    [ "$({ md5sum <"$hooks/qemu"; } 2>/dev/null)" = '2ade98e4d3613ce91851495f71bae2d3  -' ]
+  grep -qs "^# The libvirt wrapper of ippool's generic hook" "$hooks/qemu"
 }
 
 # Whether libvirt runs a copy of vm-hook.sh with the settings, through our wrapper or an edited one.
@@ -172,7 +171,7 @@ install_libvirt() {
   [ "$owner" = root ] || fail "$settings belongs to $owner, but libvirt runs its hooks as root: check the file, and give it to root"
   [ ! -e "$hooks/qemu.d/ippool" ] || fail "this host has the agent's hook, $hooks/qemu.d/ippool, and must not have both"
   if [ -e "$hooks/qemu" ] && ! is_our_wrapper; then
-    fail "$hooks/qemu exists: move any variables in it to $settings, and any other commands to a script in $hooks/qemu.d. Then delete it"
+    fail "$hooks/qemu exists: move any variables in it to $settings, and any commands that are not ippool's to a script in $hooks/qemu.d. Then delete it"
   fi
   read_settings
   refuse_former_names
@@ -249,12 +248,12 @@ choose_timer_script() {
 
 # install_timer NAME COMMAND REDIRECTION: first runs the command once, as cron will.
 install_timer() {
-  file=$timers/$1
   find_owner
+  refuse_former_names
+  file=$timers/$1
   [ -d "$timers" ] || fail "$timers is missing: install cron, or let another timer run $self $2 as $owner every minute"
-  # The only line is from this script, or from the manual of 1.2.0.
-  if [ -e "$file" ] && grep -qvE "^\* \* \* \* \* .*(vm-hook\.sh' offer|ippool-end-leaks|hook-host\.sh' ).* logger -t ippool\$" "$file"; then
-    fail "$file has other lines: move your jobs to another file, and any variables to $settings. Then delete it"
+  if [ -e "$file" ] && grep -qvE "^\* \* \* \* \* .*hook-host\.sh' .* logger -t ippool\$" "$file"; then
+    fail "$file has other lines than this script writes: move any variables to $settings, and any jobs that are not ippool's to another file. Then delete it"
   fi
 
   choose_timer_script
@@ -295,7 +294,6 @@ print_texts() {
 # releases nothing while most of the host's VMs are missing.
 end_leaks() {
   read_settings
-  refuse_former_name IPPOOL_HOST IPPOOL_HYPERVISOR
   grace=${IPPOOL_GRACE_SECONDS:-600}
   case $grace in *[!0-9]* | 0?*) fail "IPPOOL_GRACE_SECONDS is $grace: it must be a number of seconds" 2 ;; esac
   listing=${IPPOOL_LIST_COMMAND:-virsh --readonly --connect qemu:///system list --all --uuid}

@@ -116,18 +116,16 @@ describe('hook-host.sh update', { skip }, () => {
     assert.equal((await host.run('config/hook-host.sh update')).code, 0);
   });
 
-  it('finds a former name in a file that the settings include, and then sends no list either', async (t) => {
-    const host = await start(t, 'a');
+  it('finds a former name in a file that the settings include', async (t) => {
+    const host = await start(t);
     const { before, read } = installOutdated(host);
     const included = join(host.folder, 'site.env');
     writeFileSync(included, 'export IPPOOL_HOST=hv1 IPPOOL_HYPERVISOR=\n');
     appendFileSync(host.settingsFile, `. ${included}\n`);
 
-    for (const command of ['update', 'end-leaks']) {
-      const { code, stderr } = await host.run(`config/hook-host.sh ${command}`);
-      assert.match(stderr, /sets IPPOOL_HOST, .* rename it to IPPOOL_HYPERVISOR/);
-      assert.deepEqual([code, read()], [1, before]);
-    }
+    const { code, stderr } = await host.run('config/hook-host.sh update');
+    assert.match(stderr, /sets IPPOOL_HOST, .* rename it to IPPOOL_HYPERVISOR/);
+    assert.deepEqual([code, read()], [1, before]);
   });
 
   it("keeps the copy while the service lacks the hook's routes", async (t) => {
@@ -170,6 +168,22 @@ describe('hook-host.sh install offer-timer', { skip }, () => {
       assert.equal(isUpdated(), false);
       await host.run('config/hook-host.sh update');
       assert.equal(isUpdated(), true);
+    });
+  }
+});
+
+describe('hook-host.sh install', { skip }, () => {
+  for (const part of ['libvirt', 'offer-timer', 'leak-timer']) {
+    it(`installs no ${part} while the settings have only the former name of a variable`, async (t) => {
+      const { folder, settingsFile, run } = await start(t);
+      mkdirSync(join(folder, 'etc/cron.d'));
+      writeFileSync(settingsFile, readFileSync(settingsFile, 'utf8').replace('IPPOOL_HYPERVISOR', 'IPPOOL_HOST'));
+      // libvirt's settings must belong to root, whoever runs this test.
+      await run(`sed -i 's/owner=$(stat .*/owner=root/' config/hook-host.sh`);
+
+      const { code, stderr } = await run(`config/hook-host.sh install ${part}`);
+      assert.match(stderr, /sets IPPOOL_HOST, .* rename it to IPPOOL_HYPERVISOR/);
+      assert.deepEqual([code, (await run('find etc/cron.d etc/libvirt -type f')).stdout], [1, '']);
     });
   }
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { formerBlocks } from '../docs/pasted-blocks.ts';
+import { PASTED_WRAPPER } from '../docs/pasted-blocks.ts';
 import { Hypervisor, missingHypervisor, nicXml } from '../support/programs/hypervisor.ts';
 import { assertRefused, brokenLinks, mac, stateOf } from './checks.ts';
 
@@ -49,11 +49,11 @@ describe('ippool setup libvirt --adopt', { skip }, () => {
     await host.run('ippool release --vm other');
   });
 
-  it('setup libvirt recognizes the shipped wrapper and that of 1.2.0, also with its own variables and the script in /usr/local/bin, as in release 1.0.0', async (t) => {
+  it('setup libvirt recognizes the shipped wrapper and a pasted one, also with its own variables and the script in /usr/local/bin', async (t) => {
     t.after(() => host.run('rm /etc/libvirt/hooks/qemu.d/wrapper'));
     const current = readFileSync('config/libvirt/wrapper.sh', 'utf8');
     const former = '#!/bin/sh\nexport IPPOOL_VM_NETWORK=default   # or another\nexec /usr/local/bin/vm-hook.sh "$@"\n';
-    for (const text of [current, formerBlocks().wrapper, former]) {
+    for (const text of [current, PASTED_WRAPPER, former]) {
       host.write('wrapper', text);
       const steps = await host.run(`install wrapper /etc/libvirt/hooks/qemu.d
         ippool setup libvirt --adopt default --dry-run`);

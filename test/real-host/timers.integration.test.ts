@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import {
-  formerBlocks,
   INSTALL_LEAK_TIMER,
   INSTALL_OFFER_TIMER,
   INSTALL_WRAPPER,
@@ -75,12 +74,12 @@ describe('a host with the timers of the generic hook', { skip }, () => {
     assert.deepEqual(await addresses(), others);
   }
 
-  it('the wrapper, the timers, and the settings from the manual of 1.2.0 keep working, and an upgrade mends the copy of the hook', async () => {
-    const former = formerBlocks();
-    await writeSettings(former.writeSettings);
-    await host.write('/usr/local/bin/ippool-end-leaks', former.leakScript);
-    await paste(`(mkdir /tmp/former; cp -r /srv/former /tmp/former/config; cd /tmp/former\n${former.installWrapper})
-      ${former.installOfferTimer}${former.installLeakTimer}`);
+  it("the previous release's wrapper, timers, and settings keep working, and an upgrade replaces the copy of the hook", async () => {
+    // Without the added line, both releases might have the same hook.
+    await host.run(`mkdir /opt/former; cp -r /srv/former /opt/former/config; chmod -R go-w /opt/former
+      echo '# former' >> /opt/former/config/vm-hook.sh`);
+    await writeSettings(`cd /opt/former\n${WRITE_SETTINGS}`);
+    await paste(`cd /opt/former\n${INSTALL_WRAPPER}${INSTALL_OFFER_TIMER}${INSTALL_LEAK_TIMER}`);
     await define(host, 1, 'network', 'default');
     await host.run('virsh start --paused vm1');
     assert.equal(await tick(), '');
@@ -93,8 +92,8 @@ describe('a host with the timers of the generic hook', { skip }, () => {
     assert.deepEqual(await addresses(), {});
   });
 
-  it('the shipped timers replace those of 1.2.0, and are silent on a host without VMs', async () => {
-    await host.run('mv timers/* /etc/cron.d; rm /usr/local/bin/ippool-end-leaks');
+  it('the timers replace those of the previous release, and are silent on a host without VMs', async () => {
+    await host.run('mv timers/* /etc/cron.d; rm -r /opt/former');
     await paste(INSTALL_WRAPPER + INSTALL_OFFER_TIMER + INSTALL_LEAK_TIMER);
     assert.equal(await tick(), '');
     assert.equal(await host.run('ippool status --check'), '');

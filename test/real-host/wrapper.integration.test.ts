@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import {
-  formerBlocks,
   INSTALL_LEAK_TIMER,
   INSTALL_OFFER_TIMER,
   INSTALL_WRAPPER,
+  PASTED_WRAPPER,
   SETTINGS_FILE,
   WRITE_SETTINGS,
 } from '../docs/pasted-blocks.ts';
@@ -19,7 +19,7 @@ const WRAPPER = '/etc/libvirt/hooks/qemu';
 const LIBRARIES = '/srv/rust/usr/lib/x86_64-linux-gnu';
 const RUST = `${LIBRARIES}/ld-linux-x86-64.so.2 --library-path ${LIBRARIES} /srv/rust/usr/bin/coreutils`;
 const USE_RUST = `mkdir -p /opt/rust; PATH=/opt/rust:$PATH
-  for name in cat chmod id mkdir md5sum mv stat sync; do
+  for name in cat chmod id mkdir mv stat sync; do
     printf '#!/bin/sh\\nexec ${RUST} %s "$@"\\n' $name > /opt/rust/$name; /bin/chmod +x /opt/rust/$name
   done`;
 /** Stands in for systemctl, and prints each change. As with systemd, a restart starts a stopped unit, and fails for a missing one. */
@@ -79,9 +79,9 @@ describe('the installation of the settings file, the libvirt wrapper, and the ti
     });
   }
 
-  it("replaces the wrapper of 1.2.0, also with Rust's coreutils", async () => {
+  it("replaces an older version of its wrapper, also with Rust's coreutils", async () => {
     assert.match(await host.run(`${USE_RUST}; mv --version`), /uutils/);
-    await host.write(WRAPPER, formerBlocks().wrapper);
+    await host.run(`echo '# older' >> ${WRAPPER}`);
     await paste(USE_RUST);
 
     await host.run(`cmp ${WRAPPER} /srv/config/libvirt/wrapper.sh`);
@@ -95,11 +95,10 @@ describe('the installation of the settings file, the libvirt wrapper, and the ti
     assert.equal(await host.run(`cat ${WRAPPER}`), former);
   });
 
-  it('does not replace another hook, or a wrapper with variables of its own', async () => {
-    const edited = formerBlocks().wrapper.replace('exec', 'export IPPOOL_RELEASE=never\n$&');
-    for (const former of ['modprobe vfio-pci\n', edited]) {
+  it('does not replace another hook, or a pasted wrapper, and says what to do', async () => {
+    for (const former of ['modprobe vfio-pci\n', PASTED_WRAPPER]) {
       await host.write(WRAPPER, former);
-      await assert.rejects(paste(), /qemu exists: move any variables/);
+      await assert.rejects(paste(), /qemu exists: move any variables.*Then delete it/);
       assert.equal(await host.run(`cat ${WRAPPER}`), former);
     }
     await paste(`rm ${WRAPPER}`);
@@ -123,11 +122,17 @@ describe('the installation of the settings file, the libvirt wrapper, and the ti
     assert.equal(await host.run('find /etc/cron.d -name "*ippool*"'), '');
   });
 
-  it('does not replace a cron file that has other jobs', async () => {
-    const former = '* * * * * root backup\n';
-    await host.write('/etc/cron.d/ippool-offer', former);
-    await assert.rejects(paste('', INSTALL_OFFER_TIMER), /ippool-offer has other lines/);
-    assert.equal(await host.run('cat /etc/cron.d/ippool-offer'), former);
+  it('does not replace a cron file that has other jobs, or a pasted timer, and says what to do', async () => {
+    const pasted = (job: string) => `* * * * * root (. ${SETTINGS_FILE} && ${job}) 2>&1 | logger -t ippool\n`;
+    for (const [name, block, former] of [
+      ['ippool-offer', INSTALL_OFFER_TIMER, '* * * * * root backup\n'],
+      ['ippool-offer', INSTALL_OFFER_TIMER, pasted("'/srv/config/vm-hook.sh' offer")],
+      ['ippool-leaks', INSTALL_LEAK_TIMER, pasted('/usr/local/bin/ippool-end-leaks')],
+    ]) {
+      await host.write(`/etc/cron.d/${name}`, former);
+      await assert.rejects(paste('', block), new RegExp(`${name} has other lines.*Then delete it`));
+      assert.equal(await host.run(`cat /etc/cron.d/${name}`), former);
+    }
   });
 
   it("only the hook's user can read the settings, and an unknown user gets none", async () => {
