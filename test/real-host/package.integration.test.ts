@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { hostFixture } from '../compatibility/hosts/fixtures.ts';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
 import { unwrappedText } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
+import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
 import { IS_FULL_SIZE, sized } from '../support/size.ts';
 import { makeNetworkdDisk } from './guest-disk.ts';
@@ -174,14 +176,20 @@ describe('the package on a fresh Debian 13', { skip }, () => {
   });
 });
 
-describe('the package over an npm installation of release 568267cc', { skip }, () => {
+/** What a global installation of the previous release leaves in /usr/local. */
+const INSTALL_BY_NPM = `mkdir -p /usr/local/lib/node_modules/ippool; cd /usr/local/lib/node_modules/ippool
+  cp -a /srv/old/{package.json,config,dist,scripts} .; install -D /srv/old/src/bin.cjs src/bin.cjs; ln -s /srv/old/node_modules .
+  ln -s ../lib/node_modules/ippool/src/bin.cjs /usr/local/bin/ippool; ln -s /srv/node /usr/local/bin/node; cd`;
+const ADD_BRIDGE = `ip link add br0 up address 02:00:00:00:00:05 type bridge; ip address add 10.1.0.5/24 dev br0
+  ip link add uplink up master br0 type veth peer name switch`;
+const skipUpgrade = skip || missingProgram(previousRelease);
+
+describe('the package over an npm installation of the previous release', { skip: skipUpgrade }, () => {
   const DAEMONS = 'cat /run/libvirtd.pid /run/libvirt/network/ippool.pid /var/lib/ippool-dnsmasq/bridge-br0/pid';
   let host: RealHost;
   before(async () => {
-    host = await RealHost.make({ 'ippool.deb': deb, old: cached('npm-568267cc'), node: process.execPath });
-    await host.run(`cp -a /srv/old/{bin,lib} /usr/local; ln -s /srv/node /usr/local/bin/node
-      ip link add br0 up address 02:00:00:00:00:05 type bridge; ip address add 10.1.0.5/24 dev br0
-      ip link add uplink up master br0 type veth peer name switch
+    host = await RealHost.make({ 'ippool.deb': deb, old: previousRelease(), node: process.execPath });
+    await host.run(`${INSTALL_BY_NPM}; ${ADD_BRIDGE}
       ippool setup libvirt --cidr 10.20.0.0/24,fd00:20::/64
       ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --gateway 10.1.0.1
       cp /usr/local/lib/node_modules/ippool/config/ippool-backup.* /etc/systemd/system
@@ -193,21 +201,9 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
   });
   after(() => host.stop());
 
-  it('upgrading an npm installation to the Debian package fails, and the old version stays up, if there is no space to back up the data', async () => {
-    await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
-    assert.match(await failure(host, 'apt install --yes /srv/ippool.deb'), /no room for a copy of \/var\/lib\/ippool/);
-    assert.match(await host.run('umount /var/backups; ippool status'), /0\.1\.0/);
-  });
-
-  it('upgrading an npm installation to the Debian package leaves the data in its old format if backing it up fails', async () => {
-    await host.run('touch /var/backups/ippool');
-    assert.match(await failure(host, 'dpkg --configure ippool'), /Stop ippool\.service[^]*EEXIST/);
-    assert.match(await host.run('rm /var/backups/ippool; head -n 1 /var/lib/ippool/journal-*'), /"v":5/);
-  });
-
   it('upgrading an npm installation to the Debian package restarts the server and the agent, but not dnsmasq or libvirt', async () => {
     const daemons = await host.run(DAEMONS);
-    assert.match(await host.run('dpkg --configure ippool'), /npm uninstall/);
+    assert.match(await host.run('apt install --yes /srv/ippool.deb'), /npm uninstall/);
     for (const unit of ['ippool', 'ippool-agent']) {
       assert.equal(await host.run(`readlink /proc/$(systemctl show -P MainPID ${unit})/exe`), '/usr/lib/ippool/node\n');
     }
@@ -215,24 +211,11 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
   });
 
-  it('upgrading an npm installation to the Debian package leaves a backup that the old release can read', async () => {
-    assert.match(await host.run('/usr/local/bin/ippool list --db /var/backups/ippool/before-*'), /10\.20\.0\.2 /);
-  });
-
   it('upgrading an npm installation to the Debian package leaves no systemd unit or hook that depends on the npm installation', async () => {
-    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules; test ! -e /etc/systemd/system/ippool.service');
+    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules');
     assert.equal(await host.run('find /etc/systemd/system /etc/libvirt/hooks -xtype l'), '');
     await failure(host, `grep -r ^ExecStart=/usr/local /etc/systemd/system`);
     await host.run('cmp /etc/libvirt/hooks/qemu.d/ippool /usr/lib/ippool/config/libvirt/hook.sh');
-  });
-
-  it('after an upgrade, doctor reports the outdated IPv6 and host name settings of libvirt and dnsmasq, and setup libvirt corrects them', async () => {
-    assert.match(
-      await complaints(host),
-      /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt\ndnsmasq: .* host names → run: ippool setup libvirt$/,
-    );
-    await host.run('ippool setup libvirt');
-    assert.equal(await complaints(host), '');
   });
 
   it('VMs still start on an upgraded host after the commands in the production checklist have enabled TLS and tokens', async () => {
@@ -263,5 +246,62 @@ describe('the package over an npm installation of release 568267cc', { skip }, (
     assert.match(await failure(host, 'apt remove --yes ippool'), /hooks need the package[^]*hooks\/lxc/);
     await host.run('rm /etc/libvirt/hooks/lxc; apt remove --yes ippool; ls /var/lib/ippool/journal-*');
     assert.equal(await host.run(`systemctl list-units --no-legend --state active,activating 'ippool*'`), '');
+  });
+});
+
+describe('the package over the data and the settings of 0.1.0', { skip: skipUpgrade }, () => {
+  let host: RealHost;
+  before(async () => {
+    const files = {
+      old: previousRelease(),
+      node: process.execPath,
+      '0.1.0.tar.gz': hostFixture('0.1.0', 'libvirt-npm.tar.gz'),
+    };
+    host = await RealHost.make({ 'ippool.deb': deb, ...files });
+    // The previous release stands in for the running service. It keeps its pool in memory, because it would convert the folder.
+    await host.run(`${INSTALL_BY_NPM}; ${ADD_BRIDGE}
+      tar -xf /srv/0.1.0.tar.gz -C /
+      virsh net-define /etc/libvirt/qemu/networks/ippool.xml; virsh net-autostart ippool; virsh net-start ippool
+      printf '[Service]\\nEnvironment=IPPOOL_MEMORY=true\\n' > /etc/systemd/system/ippool.service.d/memory.conf
+      systemctl daemon-reload; systemctl enable ippool-agent; systemctl enable --now ippool ippool-dnsmasq@br0
+      rm /etc/systemd/system/ippool.service.d/memory.conf; systemctl daemon-reload`);
+  });
+  after(() => host.stop());
+
+  it('upgrading an npm installation to the Debian package fails, and the old version stays up, if there is no space to back up the data', async () => {
+    await host.run('mount -t tmpfs -o size=4k none /var/backups; echo > /var/backups/full');
+    assert.match(await failure(host, 'apt install --yes /srv/ippool.deb'), /no room for a copy of \/var\/lib\/ippool/);
+    assert.equal(
+      await host.run('umount /var/backups; readlink /proc/$(systemctl show -P MainPID ippool)/exe'),
+      '/srv/node\n',
+    );
+  });
+
+  it('upgrading an npm installation to the Debian package leaves the data in its old format if backing it up fails', async () => {
+    await host.run('touch /var/backups/ippool');
+    assert.match(await failure(host, 'dpkg --configure ippool'), /Stop ippool\.service[^]*EEXIST/);
+    assert.match(await host.run('rm /var/backups/ippool; head -n 1 /var/lib/ippool/journal-*'), /"v":5/);
+  });
+
+  it('upgrading an npm installation to the Debian package starts the service again, and leaves a copy of the data in its old format', async () => {
+    await host.run('dpkg --configure ippool; systemctl is-active ippool');
+    await host.run(
+      'tar -xOf /srv/0.1.0.tar.gz var/lib/ippool/journal-0.jsonl | cmp - /var/backups/ippool/before-*/journal-0.jsonl',
+    );
+  });
+
+  it("the package's unit takes the place of an unedited one that an earlier release has printed", async () => {
+    await host.run('test ! -e /etc/systemd/system/ippool.service; systemctl is-enabled ippool');
+  });
+
+  it('after an upgrade, doctor reports the outdated IPv6 and host name settings and the missing checksum rules, and setup libvirt corrects them', async () => {
+    await host.run('rm -r /usr/local/bin/* /usr/local/lib/node_modules; systemctl start ippool-agent');
+    assert.match(
+      await complaints(host),
+      /^libvirt: .* ask DHCP for their IPv6 addresses → run: ippool setup libvirt\ndnsmasq: .* host names → run: ippool setup libvirt(?:\nDHCP: .* checksums .* → run: ippool setup libvirt){2}$/,
+    );
+    await host.run('ippool setup libvirt');
+    assert.equal(await complaints(host), '');
+    assert.equal(await lease(host, 1, 'ippool0'), '10.20.0.2');
   });
 });

@@ -1,6 +1,6 @@
 // Two hosts with real systemd follow "Add a second hypervisor". Booting them is expensive, so each test continues from the one before.
 import assert from 'node:assert/strict';
-import { basename } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
@@ -23,6 +23,9 @@ const RENEW = ': > /dhcp.log; killall -USR1 udhcpc; until grep event /dhcp.log; 
 const AS_NOBODY = 'setpriv --reuid 65534 --regid 65534 --clear-groups env --chdir / HOME=/tmp/nobody';
 const EXPIRY = 'openssl s_client -connect hv1:8080 | openssl x509 -noout -enddate | cut -d = -f 2 | date -f - +%s';
 
+/** A data folder that the service must convert. */
+const OLD_DATA = resolve('test/compatibility/data/fixture-v1.2.0-7eebf64a/folder.tar.gz');
+
 /** Makes the service and the agent add the offset in /etc/faketimerc to the time. The hosts share the real clock with this machine. */
 const FAKE_CLOCK = String.raw`echo +0 > /etc/faketimerc
   for unit in ippool ippool-agent; do
@@ -41,7 +44,7 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   const hostOf = (number: number) => (number % 2 === 0 ? hv1 : hv2);
   before(async () => {
     const deb = await sharedPackage();
-    const shared = { 'ippool.deb': deb, faketime: cached('libfaketime'), old: cached('npm-568267cc'), ...lanFiles() };
+    const shared = { 'ippool.deb': deb, faketime: cached('libfaketime'), 'old-data.tar.gz': OLD_DATA, ...lanFiles() };
     hv1 = await RealHost.make(shared, 'hv1');
     hv2 = await RealHost.make(shared, 'hv2');
     for (const host of [hv1, hv2]) await host.run(`ln -s /srv/ippool.deb ${basename(deb)}`);
@@ -155,14 +158,18 @@ describe('two hypervisors with the package', { skip: missingRealHost() }, () => 
   });
 
   it('a package upgrade backs up the data before its format changes, even if the service starts in the middle of the upgrade', async () => {
-    const old = '/usr/lib/ippool/node /srv/old/bin/ippool';
-    await hv2.run(`${old} network add 10.9.0.0/24 --db /var/lib/ippool; dpkg --no-triggers --unpack /srv/ippool.deb`);
+    await hv2.run(`mkdir -p /var/lib/ippool; tar -xf /srv/old-data.tar.gz -C /var/lib/ippool
+      dpkg --no-triggers --unpack /srv/ippool.deb`);
     // As before each of the restarts of a service that keeps failing.
     assert.match(await hv2.run('ippool setup copy-data; ippool setup copy-data'), /Copy [^]*Nothing to do/);
     await hv2.run(`rm -r /var/backups/ippool; systemctl start ippool; systemctl stop ippool; dpkg --configure ippool`);
-    await failure(hv2, `${old} network list --db /var/lib/ippool`);
-    assert.match(await hv2.run(`${old} network list --db /var/backups/ippool/before-*`), /10\.9\.0\.0/);
+    assert.doesNotMatch(await hv2.run('head -q -n 1 /var/lib/ippool/journal-* | tail -n 1'), /"v":10,/);
+    await hv2.run(
+      'tar -xOf /srv/old-data.tar.gz ./journal-0.jsonl | cmp - /var/backups/ippool/before-*/journal-0.jsonl',
+    );
     assert.doesNotMatch(await hv2.run('systemctl cat ippool'), /ExecStartPre/);
+    // The recorded data has a host hv2 of its own.
+    await hv2.run('rm -r /var/lib/ippool/*');
   });
 
   it("dpkg refuses to purge ippool from the server's host while another host uses that server", async () => {

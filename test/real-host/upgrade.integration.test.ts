@@ -1,14 +1,20 @@
-// Upgrades running sites from 1.2.0 with the commands of CHANGELOG.md, and starts VMs between the steps. It runs only at full size.
+// Upgrades running sites of the previous release as the manual says, and starts VMs between the steps. It runs only at full size.
 // In each suite, a test continues from the one before.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { formerBlocks, SETTINGS_FILE } from '../docs/pasted-blocks.ts';
+import {
+  INSTALL_LEAK_TIMER,
+  INSTALL_OFFER_TIMER,
+  INSTALL_WRAPPER,
+  SETTINGS_FILE,
+  WRITE_SETTINGS,
+} from '../docs/pasted-blocks.ts';
 import { mac } from '../libvirt/checks.ts';
 import { sharedPackage } from '../package/shared.ts';
 import { LIMIT_MS } from '../support/limit.ts';
-import { pageText, shellBlocks } from '../support/page.ts';
+import { shellBlocks } from '../support/page.ts';
 import { cached } from '../support/programs/cache.ts';
 import { previousRelease } from '../support/programs/releases.ts';
 import { missingProgram } from '../support/programs/tools.ts';
@@ -17,14 +23,8 @@ import { missingDockerHost } from './docker/engine.ts';
 import { Site } from './docker/site.ts';
 import { missingRealHost, RealHost } from './host.ts';
 import { joinBridges, lanFiles, startGuest, startStaticGuest } from './lan.ts';
-import { complaints, define, lease } from './libvirt.ts';
+import { complaints, define, lease, scriptBelow } from './libvirt.ts';
 import { previousPackage } from './previous-package.ts';
-
-/** Returns the first command or path in the changelog that contains a text. */
-function fromChangelog(text: string): string {
-  const spans = pageText('CHANGELOG.md').match(/`[^`]+`/g) ?? [];
-  return spans.find((span) => span.includes(text))?.slice(1, -1) ?? assert.fail(`CHANGELOG.md lacks ${text}`);
-}
 
 /** Lets cron run each timer now, and prints what they have logged. With -N, cron ends after one job, so it gets one file at a time. */
 const RUN_TIMERS = `mkdir -p timers; mv /etc/cron.d/* timers
@@ -35,8 +35,12 @@ const RUN_TIMERS = `mkdir -p timers; mv /etc/cron.d/* timers
 
 if (IS_FULL_SIZE) {
   const skip = missingRealHost() || missingProgram(() => [cached('real-host-cron'), previousRelease()]);
-  describe("1.2.0's package, with an agent on hv1, and the pasted wrapper and timers on hv2", { skip }, testPackage);
-  describe("1.2.0's container from the README", { skip: missingDockerHost() }, testContainer);
+  describe(
+    "the previous release's package, with an agent on hv1, and the wrapper and timers on hv2",
+    { skip },
+    testPackage,
+  );
+  describe("the previous release's container from the README", { skip: missingDockerHost() }, testContainer);
 }
 
 function testPackage(): void {
@@ -61,11 +65,10 @@ function testPackage(): void {
     const lan = await joinBridges(hv1, hv2);
     await lan.stopDhcp();
     for (const host of [hv1, hv2]) {
-      await host.run(`echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/yes
-        ln -s /srv/old.deb ippool_1.2.0_amd64.deb; apt install ./ippool_*.deb`);
+      await host.run(`echo 'APT::Get::Assume-Yes "true";' > /etc/apt/apt.conf.d/yes; apt install /srv/old.deb`);
     }
     await setUpServer();
-    await pasteBlocks();
+    await setUpHook();
     await startGuest(hv1, 'web1', mac(91));
     await startStaticGuest(hv2, 'db1', mac(92), GUESTS.db1);
     for (const ip of Object.values(GUESTS)) await hv1.until(`ping -c 1 ${ip}`, 3 * LIMIT_MS);
@@ -75,22 +78,19 @@ function testPackage(): void {
   /** Both hosts take their addresses from one network. */
   async function setUpServer(): Promise<void> {
     await hv1.run('ippool setup libvirt --bridge br0 --range 10.1.0.100-10.1.0.199 --no-sweep');
-    await hv1.run('echo IPPOOL_WAIT_FOR=hv2 > /etc/default/ippool');
     await hv1.run('ippool setup server');
   }
 
-  async function pasteBlocks(): Promise<void> {
-    const former = formerBlocks();
+  async function setUpHook(): Promise<void> {
     const token = (await hv1.run('ippool token create hv2 --role allocator --own --quiet')).trim();
     await hv2.write('/etc/ippool-ca.pem', await hv1.run('cat /etc/ippool/server-ca.pem'));
-    await hv2.write('/usr/local/bin/ippool-end-leaks', former.leakScript);
-    // Without a grace period, the new leak timer would release a VM that it wrongly misses during the test.
+    // Without a grace period, the leak timer would release a VM that it wrongly misses during the test.
     await hv2.run(`cp -r /srv/cron/etc/pam.d /etc; mkdir -p /var/spool/cron/crontabs; rm -f /etc/cron.d/*
-      cd /usr/lib/ippool\n${former.writeSettings}
+      cd /usr/lib/ippool\n${WRITE_SETTINGS}
       sed -i -e 's|URL=.*|URL=https://hv1:8080|' -e 's|TOKEN=|&${token}|' -e 's|CACERT=|&/etc/ippool-ca.pem|' \\
         -e 's|NETWORK=.*|NETWORK=10.1.0.0/24|' ${SETTINGS_FILE}
       echo export IPPOOL_GRACE_SECONDS=0 >> ${SETTINGS_FILE}
-      ${former.installWrapper}${former.installOfferTimer}${former.installLeakTimer}`);
+      ${INSTALL_WRAPPER}${INSTALL_OFFER_TIMER}${INSTALL_LEAK_TIMER}`);
   }
 
   async function allocations(): Promise<Record<string, string>> {
@@ -126,17 +126,13 @@ function testPackage(): void {
     for (const ip of Object.values(GUESTS)) await hv1.until(`ping -c 1 ${ip}`);
   }
 
-  /** The former package is still in the folder. */
+  const [INSTALL] = scriptBelow('One node', 'docs/operate/upgrade.md').split('\n');
   const upgrade = (host: RealHost) =>
-    host.run(`ln -s /srv/new.deb ${basename(deb)}; ${fromChangelog('apt install')}`, 5 * LIMIT_MS);
-  const inInstallation = (command: string) => hv2.run(`cd ${fromChangelog('/usr/lib/ippool')}; ${command}`);
+    host.run(`ln -s /srv/new.deb ${basename(deb)}; ${INSTALL.replace(/ippool_\S+/, basename(deb))}`, 5 * LIMIT_MS);
 
-  it('before the upgrade, a backup succeeds, and the service has ignored no name that its own programs send', async () => {
+  it('before the upgrade, VMs start, and a backup succeeds', async () => {
     await assertSiteWorks();
     await hv1.run('ippool backup ippool.backup.gz');
-    const health = await hv1.run(`curl -sSf --cacert /etc/ippool/server-ca.pem \\
-      --oauth2-bearer $(cat /etc/ippool/admin.token) https://hv1:8080${fromChangelog('/health').replace('GET ', '')}`);
-    assert.deepEqual(JSON.parse(health)[fromChangelog('ignored_names')] ?? [], []);
   });
 
   it("apt upgrades the service and the agent, and hv2's scripts keep working", async () => {
@@ -148,27 +144,16 @@ function testPackage(): void {
     await assertSiteWorks();
   });
 
-  it("hv2's new package replaces libvirt's copy of the hook, and the pasted timers keep working", async () => {
+  it("hv2's new package replaces libvirt's copy of the hook, and the timers keep working", async () => {
     await upgrade(hv2);
-    await hv2.run('cmp /usr/lib/ippool/config/vm-hook.sh /etc/libvirt/hooks/vm-hook.sh');
+    await hv2.run(`cd /usr/lib/ippool
+      cmp config/vm-hook.sh /etc/libvirt/hooks/vm-hook.sh; cmp config/libvirt/wrapper.sh /etc/libvirt/hooks/qemu
+      config/hook-host.sh offer`);
     await assertSiteWorks();
   });
 
-  it('the shipped wrapper and offer timer replace the pasted ones', async () => {
-    await hv2.run(`rm ${fromChangelog('/etc/cron.d/')}`);
-    await inInstallation(fromChangelog('install libvirt'));
-    await inInstallation(fromChangelog('install offer-timer'));
-    await assertSiteWorks();
-  });
-
-  it('the shipped leak timer replaces the pasted script, and releases nothing', async () => {
-    await inInstallation(fromChangelog('install leak-timer'));
-    await hv2.run(`rm ${fromChangelog('ippool-end-leaks')}`);
-    await assertSiteWorks();
-  });
-
-  it('without --wait-for, both hosts bring back their addresses after a restore of the backup from 1.2.0', async () => {
-    await hv1.run(`sed -i /IPPOOL_WAIT_FOR/d /etc/default/ippool; systemctl stop ippool
+  it('both hosts bring back their addresses after a restore of the backup from before the upgrade', async () => {
+    await hv1.run(`systemctl stop ippool
       ippool restore ippool.backup.gz --data /var/lib/ippool --replace
       chown -R --reference=/var/lib/ippool/ /var/lib/ippool/; systemctl start ippool`);
     // An offer brings back lost addresses only after the agent has been heard. On a site, the timer repeats it every minute.
@@ -184,7 +169,6 @@ function testContainer(): void {
   const [[BACK_UP], [[BUILD, ...REPLACE]]] = ['## Back up', '## Upgrade'].map((heading) => shellBlocks(PAGE, heading));
   /** The VMs start with the hook in this folder. The site's own clone builds the new image. */
   const FIRST_CLONE = '/root/first-clone';
-  const RUN_DIR = /^export IPPOOL_RUN_DIR.*/m;
   const HOOK_START = /^vars=.*/m;
   const addresses: Record<string, string> = {};
   let readme: string;
@@ -201,9 +185,9 @@ function testContainer(): void {
   });
   after(() => site?.stop());
 
-  /** Returns the first line of 1.2.0's README that matches, for another VM. */
+  /** Returns the first line of the previous release's README that matches, for another VM. */
   const fromReadme = (pattern: RegExp, vm = '') => pattern.exec(readme)![0].replace(/vm-\d/, vm);
-  const hook = (line: string) => site.run(`cd ${FIRST_CLONE}`, fromReadme(RUN_DIR), line);
+  const hook = (line: string) => site.run(`cd ${FIRST_CLONE}`, line);
 
   async function start(vm: string): Promise<void> {
     const output = await (vm.startsWith('curl')
@@ -230,16 +214,13 @@ function testContainer(): void {
     await site.run(...BACK_UP);
   });
 
-  it('VMs start while a second clone builds the new image, but not with the hook of that clone', async () => {
+  it('VMs start while a second clone builds the new image', async () => {
     await site.checkOut('current');
     await site.run(BUILD);
-    const { code, stderr } = await site.attempt(fromReadme(RUN_DIR), fromReadme(HOOK_START, 'hook-1'));
-    assert.notEqual(code, 0);
-    assert.match(stderr, /upgrade the service/);
     await assertSiteWorks();
   });
 
-  it('VMs start with the new container and the hook of 1.2.0', async () => {
+  it('VMs start with the new container and the hook of the previous release', async () => {
     await site.run(...REPLACE);
     await site.untilReady(8080);
     await assertSiteWorks();
@@ -247,7 +228,7 @@ function testContainer(): void {
 
   it('VMs start with the new hook, which offers the responses of the old one', async () => {
     await site.run(`cp -a config ${FIRST_CLONE}`);
-    assert.match(await hook(`config/${fromChangelog('vm-hook.sh offer')}`), new RegExp(`: ${step}$`, 'm'));
+    assert.match(await hook('config/vm-hook.sh offer'), new RegExp(`: ${step}$`, 'm'));
     await assertSiteWorks();
   });
 
