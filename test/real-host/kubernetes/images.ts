@@ -10,7 +10,7 @@ import { PAUSE_IMAGE } from './node.ts';
 
 /** The tag of the image of the previous release. */
 export const RELEASED_TAG = 'released';
-/** The hook of the previous release, in the stand-in hypervisor. The current hook needs the current service. */
+/** The hook of the previous release, in the stand-in hypervisor. */
 export const RELEASED_HOOK = 'released-hook.sh';
 /** How long the stand-in hypervisor takes to stop its VM: longer than a pod without VMs may take. */
 const STOP_SECONDS = 30;

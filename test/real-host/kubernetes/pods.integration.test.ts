@@ -21,18 +21,19 @@ const CREATE_CERTIFICATE =
 /** The manual's installation, in the form for one machine. */
 const installOf = (form: Form) => `${INSTALL.replace('cluster.yaml', `${form}.yaml`)} --set antiAffinity=preferred`;
 
-async function installReleased(cluster: Cluster, form: Form, namespace: string): Promise<Installation> {
+async function installReleased(cluster: Cluster, form: Form, namespace: string, flags = ''): Promise<Installation> {
   const hook = form === 'sidecar' ? `--set 'hypervisor.containers[0].args={hypervisor,${RELEASED_HOOK}}'` : '';
-  const install = `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG} ${hook}`;
+  const install = `cd /srv/released; ${installOf(form)} --set image.tag=${RELEASED_TAG} ${hook} ${flags}`;
   const site = await Installation.make(cluster, form, namespace, install);
   site.hasReleasedHook = true;
   return site;
 }
 
 const applyOnOneMachine = APPLY.replace('sed ', "sed -e 's,kubernetes.io/hostname,absent,' -e ");
+const WITHOUT_TLS = '--set etcd.insecure=true';
 /** Adapts a line of the manual to an etcd that stays without TLS. */
 const withoutTls = (line: string) =>
-  line.replaceAll('--reuse-values', '$& --set etcd.insecure=true').replaceAll('https://', 'http://');
+  line.replaceAll('--reuse-values', `$& ${WITHOUT_TLS}`).replaceAll('https://', 'http://');
 
 if (IS_FULL_SIZE) describe('ippool in Kubernetes', { skip: missingCluster() }, testInPods);
 
@@ -73,9 +74,8 @@ function testInPods(): void {
       site = await installReleased(cluster, form, `released-${form}`);
       await site.startVm();
 
-      if (form === 'cluster') await assertUpgradeStops();
       const upgrade = async () => {
-        await site.run(...UPGRADE.map((line) => (form === 'cluster' ? withoutTls(line) : line)));
+        await site.run(...UPGRADE);
         await site.untilRolledOut();
       };
       await (form === 'cluster' ? site.whileVmsStart(upgrade) : upgrade());
@@ -87,10 +87,11 @@ function testInPods(): void {
     });
   }
 
-  it("the manual's steps give certificates to the etcd of the previous release, and keep every address", async () => {
-    site = await installReleased(cluster, 'cluster', 'released-tls');
+  it("the manual's steps give certificates to an etcd that the previous release has installed without TLS, and keep every address", async () => {
+    site = await installReleased(cluster, 'cluster', 'released-tls', WITHOUT_TLS);
     await site.startVm();
     assert.match(await keysForStranger(), /ippool/);
+    await assertUpgradeStops();
 
     await site.run(...SWITCH_TO_TLS);
     await site.untilRolledOut();
@@ -111,8 +112,8 @@ function testInPods(): void {
     await assertThreeMembers();
   });
 
-  it('a dead etcd member of the chart of the previous release is replaced while VMs start', async () => {
-    site = await installReleased(cluster, 'cluster', 'released-member');
+  it('a dead member of an etcd that the previous release has installed without TLS is replaced while VMs start', async () => {
+    site = await installReleased(cluster, 'cluster', 'released-member', WITHOUT_TLS);
     await site.startVm();
     await loseMember();
 
@@ -142,12 +143,15 @@ function testInPods(): void {
     });
   }
 
-  /** Asserts that neither Helm nor the manifest changes the pods of an etcd without TLS. */
+  /** Asserts that neither Helm nor the manifest gives TLS to the pods of an etcd that has none. */
   async function assertUpgradeStops(): Promise<void> {
     const generations = `kubectl get statefulset -o 'jsonpath={..generation}'`;
     const state = () => site.run(generations, 'helm history ippool', 'kubectl get secret --output name');
     const earlier = await state();
-    await assert.rejects(site.run(...UPGRADE), /Nothing was changed.*Give etcd certificates/);
+    await assert.rejects(
+      site.run(`${UPGRADE[0]} --set etcd.insecure=false`),
+      /Nothing was changed.*Give etcd certificates/,
+    );
     await assert.rejects(
       site.run(`${APPLY} --dry-run=server`),
       /"ippool".*Forbidden[^]*"ippool-etcd".*Forbidden|"ippool-etcd".*Forbidden[^]*"ippool".*Forbidden/,
