@@ -121,7 +121,7 @@ for (const { origin, prepare, isRunning, complaints } of sized(ORIGINS.slice(0, 
 
     if (!isRunning) return;
 
-    it('setup names a copy of the hook from 0.1.0, and leaves the running agent alone until it is gone', async () => {
+    it('setup and doctor name a copy of the hook from 0.1.0 until it is gone', async () => {
       const [, hv2] = site.hosts;
       await site.serve();
       const copy = '/etc/libvirt/hooks/qemu.d/mine';
@@ -129,9 +129,9 @@ for (const { origin, prepare, isRunning, complaints } of sized(ORIGINS.slice(0, 
       await hv2.run(`sed 's/X-Hook-Version/X-Other/' /etc/libvirt/hooks/qemu.d/ippool > ${copy}; chmod +x ${copy}`);
       await hv2.install();
 
-      assert.match(await hv2.run('ippool setup upgrade 2>&1'), /mine is a hook of ippool 0\.1\.0.*not restarted/s);
+      assert.match(await hv2.run('ippool setup upgrade 2>&1'), /mine is a hook of ippool 0\.1\.0, so no VM can start/);
       assert.match(await hv2.run('! ippool setup libvirt 2>&1'), /mine is a hook of ippool 0\.1\.0/);
-      assert.match(await complaintsNow(), /mine is outdated, so the agent refuses.*still runs another release/s);
+      assert.match(await complaintsNow(), /mine is outdated, so the agent refuses/);
 
       await hv2.run(`rm ${copy}; ippool setup upgrade`);
       assert.doesNotMatch(await complaintsNow(), /Hooks:|another release/);

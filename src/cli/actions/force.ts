@@ -32,9 +32,6 @@ export async function acceptNewHardware(): Promise<string> {
     throw setupRefusal(`The agent does not answer at ${socket}. Start it with: systemctl start ippool-agent`);
   });
   const text = await response.text();
-  if (response.status === 404) {
-    throw setupRefusal('The agent is older than this command. Restart it with: systemctl restart ippool-agent');
-  }
   if (response.status !== 200) throw setupRefusal(text);
   return text;
 }

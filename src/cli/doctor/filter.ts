@@ -23,7 +23,7 @@ export function checkFilter(binding: Binding, status: AgentSocketStatus | undefi
     return warning(
       ABOUT,
       `${name}: all traffic of ${vms.join(', ')} passes, because ${reason}`,
-      'see ippool why VM, and check the service and its version with ippool status',
+      'see ippool why VM, and check the service with ippool status',
     );
   });
   const beyond = `${name}: it guards only the first /96 of a network, so any guest can use ${unguarded.join(', ')}`;

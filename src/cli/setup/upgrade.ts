@@ -4,7 +4,7 @@ import { agentUnit } from './agent.ts';
 import { checksumUnit } from './checksums.ts';
 import { dnsmasqUnit, dnsRuleSteps } from './dnsmasq.ts';
 import { repointingSteps, shadowingProgram } from './installation.ts';
-import { allHooks, planHooks, versionlessHooks } from './libvirt/hooks.ts';
+import { allHooks, planHooks } from './libvirt/hooks.ts';
 import { isOurService, planServiceUpgrade } from './local-service.ts';
 import type { Programs } from './programs.ts';
 import { Proxmox } from './proxmox/proxmox.ts';
@@ -39,7 +39,7 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
     // The hooks come before the agent, which refuses the starts of an outdated one.
     planOf(allHooks().flatMap(repointingSteps)),
     hooks,
-    await planAgentUpgrade(programs, hooks),
+    await planAgentUpgrade(programs),
     planOf(others.flatMap((unit) => unit.updateSteps())),
     planOf(await dnsRuleSteps(record.segments, programs)),
     node,
@@ -47,16 +47,9 @@ export async function planUpgrade(programs: Programs): Promise<StepPlan> {
   );
 }
 
-/** Leaves the running agent alone while a hook stays whose starts the new agent would refuse. */
-async function planAgentUpgrade(programs: Programs, hooks: StepPlan): Promise<StepPlan> {
+async function planAgentUpgrade(programs: Programs): Promise<StepPlan> {
   const unit = agentUnit(programs);
   if (!(await unit.shouldRun())) return planOf(unit.updateSteps());
-
-  const [outdated] = hooks.steps.length === 0 ? versionlessHooks() : [];
-  if (outdated !== undefined) {
-    const note = `The agent is not restarted, because it would refuse every start through ${outdated}.`;
-    return { steps: unit.updateSteps(), notes: [note] };
-  }
 
   await requireRunnable(unit, programs);
   return planOf([...unit.updateSteps(), unit.launchStep('Restart')]);

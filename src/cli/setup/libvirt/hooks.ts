@@ -53,7 +53,7 @@ export function planHooks(settings: AgentSettings, programs: Programs): StepPlan
   const outdated = versionlessHooks().find((path) => !HOOK_PATHS.includes(path));
   if (outdated !== undefined) {
     throw setupRefusal(
-      `${outdated} is a hook of ippool 0.1.0. Delete it, after moving any commands of your own to another hook`,
+      `${outdated} is a hook of ippool 0.1.0, so no VM can start. Delete it, after moving any commands of your own to another hook`,
     );
   }
 

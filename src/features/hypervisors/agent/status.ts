@@ -30,7 +30,7 @@ export interface AgentStatus {
   /** The problems of the state folder, the connection, and the VMs, each with its remedy. */
   readonly problems: readonly string[];
   readonly vms: number;
-  /** The check of the guests' ports. Absent before 0.3.0, and `setup upgrade` leaves such an agent running beside an outdated hook. */
+  /** The check of the guests' ports. Absent if the agent is older than 0.3.0, which `ippool doctor` then says. */
   readonly ports?: PortReport;
   readonly bindings: readonly {
     readonly dnsmasq: string;
