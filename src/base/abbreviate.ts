@@ -1,5 +1,5 @@
-/** Joins the first three names of a list, and counts the rest. */
-export function abbreviateNames(names: readonly string[]): string {
-  const more = names.length - 3;
-  return more > 0 ? `${names.slice(0, 3).join(', ')}, and ${more} more` : names.join(', ');
+/** Joins the first names of a list, and counts the rest. */
+export function abbreviateNames(names: readonly string[], limit = 3): string {
+  const more = names.length - limit;
+  return more > 0 ? `${names.slice(0, limit).join(', ')}, and ${more} more` : names.join(', ');
 }

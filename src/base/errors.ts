@@ -114,5 +114,9 @@ export function invalid(field: string, rule: string): PoolError {
   return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
 }
 
+export function invalidCursor(): PoolError {
+  return invalid('cursor', 'use the one in the Link header of the previous page');
+}
+
 /** The words with which a removed node exits. Never change them, because `setup server --undo` looks for them in the node's log. */
 export const NODE_REMOVED = 'this node was removed from the cluster';

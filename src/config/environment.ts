@@ -27,8 +27,8 @@ function isServiceLink(env: NodeJS.ProcessEnv, name: string): boolean {
 }
 
 /**
- * Removes the two settings whose variables the scripts also read, with values that the server may refuse, such as IPPOOL_NETWORK=default.
- * This is for commands that read the server's settings only to find its files or its database.
+ * Removes two variables that a hypervisor's shell may have for other programs, with values that the server refuses, such as
+ * IPPOOL_NETWORK=default. This is for commands that read the server's settings only to find its files or its database.
  */
 export function withoutScriptVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const { IPPOOL_HOST: _host, IPPOOL_NETWORK: _network, ...others } = env;

@@ -15,7 +15,7 @@ import { isSameHost, isSameVm, spellingsOf } from '../pool/owner/normalize.ts';
 import { hasMetadata } from '../pool/network/metadata.ts';
 import type { Network } from '../pool/network/network.ts';
 import type { Scan } from '../pool/table/scan.ts';
-import { PoolError } from '../../base/errors.ts';
+import { invalidCursor } from '../../base/errors.ts';
 import type { NetworkReference } from './request-types.ts';
 import { invalidAddressError, notFoundError } from './allocations.ts';
 import { commonTextOf, findsAllocation, searchedSpans } from '../engine/queries/allocation-search.ts';
@@ -334,9 +334,7 @@ function sorted(allocations: readonly Allocation[]): Allocation[] {
 function positionIn(network: Network | undefined, text: string): ListPosition {
   const position = parseListPosition(text);
   if (position && (!network || isIn(network, position.address))) return position;
-  throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
-    field: 'cursor',
-  });
+  throw invalidCursor();
 }
 
 function isIn(network: Network, { family, value }: Address): boolean {

@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../base/abbreviate.ts';
 import { ApiError } from '../../client/client.ts';
 import type { Warn } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
@@ -50,6 +51,5 @@ async function registeredHosts({ hosts }: ImportClient): Promise<string[]> {
 }
 
 function listed(names: readonly string[]): string {
-  const more = names.length > MAX_LISTED ? `, and ${names.length - MAX_LISTED} more` : '';
-  return names.slice(0, MAX_LISTED).join(', ') + more;
+  return abbreviateNames(names, MAX_LISTED);
 }

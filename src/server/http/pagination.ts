@@ -1,5 +1,5 @@
 import type { Context } from 'koa';
-import { PoolError } from '../../base/errors.ts';
+import { invalidCursor, PoolError } from '../../base/errors.ts';
 import { ownPathOf } from './prefix.ts';
 import { stopIfAbandoned, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { scopeOf } from './access.ts';
@@ -51,9 +51,7 @@ export function parseCursor<T>(cursor: string | undefined, parse: (text: string)
   if (cursor === undefined) return undefined;
   const position = parse(Buffer.from(cursor, 'base64url').toString('latin1'));
   if (position !== undefined) return position;
-  throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
-    field: 'cursor',
-  });
+  throw invalidCursor();
 }
 
 /**

@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import type { Deletion } from '../../pool/network/deleted.ts';
 import type { Block } from '../../pool/tree/tree.ts';
 import type { Scope } from '../scope/scope.ts';
@@ -65,6 +66,5 @@ export function purgeOf({ network: subject, cidr, kept }: Deletion): Destruction
 
 /** Describes a release of addresses for approvers. @param why a clause such as `that nothing uses` */
 export function describeRelease(why: string, addresses: readonly string[]): string {
-  const rest = addresses.length > MAX_NAMED ? `, and ${addresses.length - MAX_NAMED} more` : '';
-  return `Release addresses ${why}: ${addresses.slice(0, MAX_NAMED).join(', ')}${rest}`;
+  return `Release addresses ${why}: ${abbreviateNames(addresses, MAX_NAMED)}`;
 }

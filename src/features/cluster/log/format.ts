@@ -10,7 +10,7 @@ export const FORMAT: number = NEWEST.log;
 
 /**
  * The oldest format in which this version writes. It reads every older one, but raises the log before its first commit, so that no use
- * case has to work without the fields of this format. It is that of the previous release, whose nodes refuse any newer one.
+ * case has to work without the fields of this format. The previous release writes it too, and refuses any newer one.
  */
 export const OLDEST_WRITTEN: number = FORMATS.roster.log;
 

@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import { type Family, parseAddress } from '../../../base/net/address.ts';
 import { formatCidr } from '../../../base/net/cidr.ts';
 import { type DnsmasqEntry, type DnsmasqSubnet, routedGatewayOf } from './entry.ts';
@@ -175,8 +176,7 @@ function listOf(claims: readonly Claim[]): string {
   const texts = claims.map(
     ({ ip, vm, devices: [device] }) => `${ip}${vm ? ` of ${vm}` : ''}${device ? ` on ${device}` : ''}`,
   );
-  const rest = texts.length - MAX_LISTED;
-  return [...texts.sort().slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+  return abbreviateNames(texts.sort(), MAX_LISTED);
 }
 
 function keyOf({ mac = '', subnet }: DnsmasqEntry): string {

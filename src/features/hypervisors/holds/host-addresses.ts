@@ -1,5 +1,6 @@
 // Keeps VMs from getting the addresses that a host itself uses. If a VM could get such an address, the address gets a reservation without
 // an owner, up to a limit for each host and network.
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import { formatAddress, parseAddress } from '../../../base/net/address.ts';
 import { contains, parseCidr } from '../../../base/net/cidr.ts';
 import { standsForHost } from '../../../core/pool/decide/host.ts';
@@ -160,6 +161,5 @@ function reservationAt(network: Network, offset: bigint, name: string, origin: O
 }
 
 function listOf(texts: readonly string[]): string {
-  const rest = texts.length - MAX_LISTED;
-  return [...texts.slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+  return abbreviateNames(texts, MAX_LISTED);
 }

@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../../base/abbreviate.ts';
 import type { Dnsmasq } from '../dnsmasq/dnsmasq.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
 import type { DnsmasqEntries, DnsmasqEntriesOptions } from './dnsmasq-entries.ts';
@@ -58,6 +59,5 @@ function sharedMacsText(network: Network, macs: readonly string[]): string {
 }
 
 function listOf(texts: readonly string[]): string {
-  const rest = texts.length - MAX_LISTED;
-  return [...texts.slice(0, MAX_LISTED), ...(rest > 0 ? [`and ${rest} more`] : [])].join(', ');
+  return abbreviateNames(texts, MAX_LISTED);
 }

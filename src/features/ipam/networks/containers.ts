@@ -1,6 +1,6 @@
 import { type Cidr, contains } from '../../../base/net/cidr.ts';
 import { compareVrfs } from '../../../base/net/vrf.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { invalidCursor } from '../../../base/errors.ts';
 import type { Container } from '../../../core/pool/tree/container.ts';
 import {
   type ContainerSpec,
@@ -177,11 +177,7 @@ export class Containers {
   async *tree(scope: Scope, { vrf, after, isNeeded }: TreeQuery): AsyncGenerator<TreeEntry[]> {
     const { pool, transactions, visibility } = this.#core;
     const position = after === undefined ? undefined : parseTreePosition(after);
-    if (after !== undefined && !position) {
-      throw new PoolError('invalid_request', 'cursor is invalid: use the one in the Link header of the previous page', {
-        field: 'cursor',
-      });
-    }
+    if (after !== undefined && !position) throw invalidCursor();
     transactions.local();
     for (const { vrf: name, only } of visibility.vrfs(scope, vrf)) {
       if (only) {
