@@ -271,7 +271,8 @@ export class Transport {
   }
 
   async #request(route: Route, call: Call = {}): Promise<Received> {
-    if (route.method !== 'GET') await this.#beforeChange?.();
+    // Without a check, the request must begin at once, so that a library that is closed next still finishes it.
+    if (this.#beforeChange && route.method !== 'GET') await this.#beforeChange();
     return this.#repeated(route, call, () => this.#requestOnce(route, call));
   }
 
