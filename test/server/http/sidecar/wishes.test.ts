@@ -104,7 +104,7 @@ describe(`ip in POST ${path}`, () => {
   it('/ip/allocate does not grant a requested address that another device has been seen using', async () => {
     const { allocate, pool, refusalOf, observedObstacles } = await start();
     const offset = pool.network('default').offsetOf('172.16.0.99');
-    const device = { kind: 'device', offset, isOf: ({ mac }) => mac === MAC };
+    const device = { kind: 'device', offset, mac: MAC, isOf: ({ mac }) => mac === MAC };
     observedObstacles.in = () => ({ within: ({ first }) => (first === offset ? [device] : []) });
     assert.match(await refusalOf('172.16.0.99'), /is used by an unknown device/);
     device.kind = 'suspected_device';
