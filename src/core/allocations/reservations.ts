@@ -8,6 +8,7 @@ import {
 import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Network } from '../pool/network/network.ts';
+import { obstacleError, type Obstacles } from '../pool/network/obstacles.ts';
 import { reservationOf } from '../pool/events/event-records.ts';
 import { isForNobody, type Reservation } from '../pool/reservation/reservation.ts';
 import { newId } from '../engine/id.ts';
@@ -54,13 +55,15 @@ export class Reservations {
   readonly #transactions: Transactions;
   readonly #visibility: Visibility;
   readonly #rooms: Rooms;
+  readonly #obstacles: Obstacles;
   readonly #random: () => number;
 
-  constructor({ pool, transactions, visibility, rooms, random }: Core) {
+  constructor({ pool, transactions, visibility, rooms, obstacles, random }: Core) {
     this.#pool = pool;
     this.#transactions = transactions;
     this.#visibility = visibility;
     this.#rooms = rooms;
+    this.#obstacles = obstacles;
     this.#random = random;
   }
 
@@ -90,7 +93,7 @@ export class Reservations {
     return this.#resolve(scope, text, id, vrf);
   }
 
-  /** Reserves addresses. @throws PoolError as {@link decideReserve} */
+  /** Reserves addresses. @throws PoolError as {@link decideReserve}; `address_reserved` for the address of a running guest */
   add(scope: Scope, text: string, request: NewReservation, vrf?: string): Promise<LocatedReservation> {
     const { ttl, id = newId('res', this.#random), ...spec } = request;
     return this.#transactions.commitExclusive(scope, this.#idOf(scope, text, vrf), (origin) => {
@@ -105,8 +108,22 @@ export class Reservations {
         });
       }
       const [event] = decideReserve(network, id, { ...spec, expires_at }, origin);
-      return { events: [event], result: { network, reservation: reservationOf(network, event) } };
+      const result = { network, reservation: reservationOf(network, event) };
+      this.#refuseObstructed(result);
+      return { events: [event], result };
     });
+  }
+
+  /** A reservation lets its VM past a host's list, so it must not begin while a list has another guest there. */
+  #refuseObstructed({ network, reservation }: LocatedReservation): void {
+    const vm_id = reservation.owner?.vm_id;
+    if (vm_id === undefined) return;
+
+    const linked_uuid = this.#pool.ofVm(vm_id)[0]?.allocation.attributes.linked_uuid;
+    const obstacle = this.#obstacles.in(network).blocking('demand', reservation, { vm_id, linked_uuid });
+    if (obstacle && !network.byOffset(obstacle.offset)) {
+      throw obstacleError('address_reserved', network, obstacle, { field: 'range' });
+    }
   }
 
   /** Whether an active network has no address for a new VM, even after all cool-downs. @throws PoolError as {@link list} */

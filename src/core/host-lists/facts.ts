@@ -63,6 +63,8 @@ export interface ListFact {
   history?: { readonly times: string; ending: AddressEnding | undefined } | undefined;
   /** Why the pool cannot record what the fact says. There is no `reason` if another owner has the address: findings.ts describes that. */
   problem?: { readonly code: ErrorCode; readonly reason?: string } | undefined;
+  /** Why the address has not been brought back. Unlike `problem`, which raises an alarm, the first list already sets it. */
+  refusal?: ErrorCode | undefined;
   /** If the address is withheld, a key for the present or just released allocation that justifies it, or {@link FOR_COOLDOWN}; see withheld.ts. */
   withheldFor?: string | undefined;
   /** Whether the list's response had an alarm for it, which the next list then does not log again. */
@@ -120,8 +122,9 @@ export function showsRunningGuest({ says, isFloating, source }: ListFact): boole
 
 /** Whether a fact keeps its address from other VMs; see withheld.ts. */
 export function withholdsAddress(fact: ListFact): boolean {
-  const { withheldFor, problem, source } = fact;
-  return withheldFor !== undefined || (problem !== undefined && showsRunningGuest(fact) && !source.hasQuota);
+  const { withheldFor, refusal, source } = fact;
+  const mayWithhold = source.hasQuota ? refusal === 'address_taken' : refusal !== undefined;
+  return withheldFor !== undefined || (mayWithhold && showsRunningGuest(fact));
 }
 
 /** Whether the host's previous list has said `runs` too. A single list may have been overtaken by a deletion or a migration. */

@@ -50,7 +50,7 @@ export interface Visit extends Report {
 interface Report {
   readonly programs: readonly GuestProgram[];
   readonly obstacle: string | undefined;
-  /** Whether one of our scripts calls, other than the hook of 1.2.0. */
+  /** Whether one of our scripts calls. False for the offers of a timer that still runs the hook of 1.2.0. */
   readonly isOfScript: boolean;
   /** The host's addresses that the data records for the same VM on another host. The script's use case sets them before the offer. */
   strays?: readonly RosterDispute[];

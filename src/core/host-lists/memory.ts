@@ -109,7 +109,9 @@ export class ListMemory {
 
       await new TimeSlicer().each(unusual, (fact) => {
         const isListed = fact.says === 'runs' ? facts.get(fact.key)?.says === 'runs' : ids.has(foldVm(fact.vm_id));
-        if (isListed) fact.problem = undefined;
+        if (!isListed) return;
+        fact.problem = undefined;
+        fact.refusal = undefined;
       });
     }
   }

@@ -70,6 +70,7 @@ export class ListRepair {
   #plan(located: LocatedEntry): RequestedAllocation | undefined {
     const { entry, fact, networks } = located;
     fact.problem = undefined;
+    fact.refusal = undefined;
     if (this.#isGivenUp(located)) {
       fact.says = 'exists';
       return undefined;
@@ -184,6 +185,7 @@ export class ListRepair {
     // An address that a clean-up has freed may have to cool down first, and stays withheld meanwhile.
     if (problem.code === 'address_taken') fact.withheldFor ??= this.#list.previous(fact.key)?.withheldFor;
 
+    fact.refusal = problem.code;
     // A list may have been made just before its guest was stopped and released, so only a second list raises an alarm.
     if (!fact.history?.ending || isRepeatedFact(fact) || fact.source.kind === 'dry run') fact.problem = problem;
   }

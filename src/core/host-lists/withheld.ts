@@ -1,6 +1,6 @@
 /*
- * An address that a host lists, but that cannot be recorded yet, is withheld from other VMs. That holds for every running guest, unless
- * the list's token or tenant has a quota, which the list could otherwise exceed. It always holds in four cases:
+ * An address that a host lists, but that cannot be recorded yet, is withheld from other VMs. That applies to every running guest, except
+ * that a list cannot exceed the quota of its token or tenant by naming free addresses. It applies to any VM in four cases:
  *
  * - The VM's NIC, or its unique MAC, is recorded with another address (repair.ts).
  * - The guest runs, but is recorded for another host, which may release the address at any time (move.ts).

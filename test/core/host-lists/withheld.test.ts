@@ -10,10 +10,11 @@ const IP = '10.9.0.6';
 const REASON = /10\.9\.0\.6 is listed by hv1 for its running guest a\b/;
 
 /** The VM `a` has 10.9.0.2 on record, but hv1 lists it with 10.9.0.6. */
-async function startListed(t: TestContext, { running = true } = {}) {
+async function startListed(t: TestContext, { running = true, reserved = [] as string[] } = {}) {
   const site = await start(t);
   const { admin, url } = site;
   await site.allocate('a');
+  for (const range of reserved) await admin.networks.reserve('lan', { range, vm_id: 'e', reason: 'mail' });
   await site.send([{ vm_id: 'a', ip: IP, running }]);
 
   const demand = (vm_id: string, more = {}, client = admin) =>
@@ -96,14 +97,23 @@ describe('a free address that a host lists for a running guest', () => {
   });
 
   it('a list stops no VM that has the address on record, or reserved', async (t) => {
-    const { admin, allocate, demand, send } = await startListed(t);
-    await admin.networks.reserve('lan', { range: IP, vm_id: 'e', reason: 'mail' });
+    const { admin, allocate, demand, send } = await startListed(t, { reserved: [IP] });
     assert.equal((await demand('e', { host: 'hv2' })).ip, IP);
 
     await send([{ vm_id: 'a', ip: IP, running: true }]);
     assert.equal((await allocate('e', { host: 'hv2' })).ip, IP);
     assert.equal((await demand('e')).ip, IP);
     assert.equal((await admin.ip.get('e')).ip, IP);
+  });
+
+  it('the address can be reserved for its guest, for nobody, or for its recorded VM, but for no other VM', async (t) => {
+    const { admin, demand } = await startListed(t);
+    const reserve = (vm_id?: string) => admin.networks.reserve('lan', { range: IP, vm_id, reason: 'mail' });
+    await assert.rejects(reserve('e'), { code: 'address_reserved', message: REASON });
+
+    for (const vm of ['a', undefined]) await admin.networks.unreserve('lan', (await reserve(vm)).id);
+    await demand('e', { force: true });
+    assert.equal((await reserve('e')).vm_id, 'e');
   });
 
   it("another host's list still records its own guest, so that the conflict is reported", async (t) => {
@@ -120,20 +130,19 @@ describe('a free address that a host lists for a running guest', () => {
   });
 
   it('a reservation of one address does not open a range with a second guest', async (t) => {
-    const { admin, allocate, demand, send } = await startListed(t);
+    const { allocate, demand, send } = await startListed(t, { reserved: ['10.9.0.5'] });
     await allocate('b');
     await send([
       { vm_id: 'b', ip: '10.9.0.5', running: true },
       { vm_id: 'a', ip: IP, running: true },
     ]);
-    await admin.networks.reserve('lan', { range: '10.9.0.5', vm_id: 'e', reason: 'mail' });
     await assert.rejects(demand('e', { ip: '10.9.0.5', count: 2 }), { code: 'address_reserved' });
   });
 
   it('an import records the address for a row without a VM, and refuses it to another VM', async (t) => {
     const { admin, owners } = await startListed(t);
     const row = { network: 'lan', ip: IP, hostname: 'a' };
-    await admin.import({ allocations: [{ ...row, vm_id: 'e' }] }).catch(() => undefined);
+    await assert.rejects(admin.import({ allocations: [{ ...row, vm_id: 'e' }] }), { code: 'import_refused' });
     assert.deepEqual(await owners(), ['a 10.9.0.2']);
     await admin.import({ allocations: [row] });
     assert.deepEqual(await owners(), ['a 10.9.0.2', `null ${IP}`]);
@@ -191,6 +200,27 @@ describe('a free address that a host lists for a running guest', () => {
     await allocate('e', { host: 'hv2' });
     await send(list);
     assert.deepEqual(await owners(), ['a 10.9.0.2', 'e 10.9.0.3']);
+  });
+
+  it('an address that its recorded owner releases stays away from other VMs although the list has a quota', async (t) => {
+    const { admin, clientWith, allocate, send } = await start(t);
+    const { secret } = await admin.tokens.create({ name: 'hv1', role: 'allocator', own: true, addresses: 100 });
+    await allocate('b', { host: 'hv2', ip: IP });
+    await send([{ vm_id: 'a', ip: IP, running: true }], {}, clientWith(secret));
+    await admin.ip.release('b');
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'e', ip: IP }), { message: REASON });
+  });
+
+  it('the first list after the release of a running guest protects its address, and raises no alarm yet', async (t) => {
+    const { admin, alarms, allocate, send } = await start(t);
+    await allocate('a', { ip: IP });
+    await admin.ip.release('a');
+    await allocate('b', { host: 'hv2', ip: IP });
+    await send([{ vm_id: 'a', ip: IP, running: true }]);
+    assert.deepEqual(await alarms(), []);
+
+    await admin.ip.release('b');
+    await assert.rejects(admin.allocations.create({ network: 'lan', vm_id: 'e', ip: IP }), { message: REASON });
   });
 });
 
