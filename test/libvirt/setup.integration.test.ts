@@ -40,6 +40,14 @@ describe('ippool setup libvirt with a new network', { skip }, () => {
     for (const [flags, code, message] of REFUSALS) await assertRefused(host, flags, code, message);
   });
 
+  it('setup libvirt refuses a remote service of 1.2.0 before it changes anything', async () => {
+    const health = "JSON.stringify({ status: 'healthy', version: '1.2.0' })";
+    const serve = `http.createServer((_, response) => response.end(${health})).listen(8120, '10.50.0.11')`;
+    await host.machine.start(`node -e "${serve}"`, 'old.log');
+    await host.machine.until('curl --silent --fail 10.50.0.11:8120/api/v1/health');
+    await assertRefused(host, '--server 10.50.0.11:8120', 2, /runs ippool 1\.2\.0: upgrade it first/);
+  });
+
   it('setup libvirt performs the steps that a dry run shows, and nothing when it is repeated', async () => {
     const planned = JSON.parse(await host.run(`${SETUP} --dry-run --json`));
     assert.equal(await stateOf(host), untouched);

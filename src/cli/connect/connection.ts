@@ -57,7 +57,7 @@ export async function connect(
     if (warning !== undefined) onWarning(warning);
     const fetch = server.startsWith('unix:') ? undefined : nodeFetch(undefined, clientTls(flags, env, login));
     let checked: Promise<void> | undefined;
-    const beforeChange = () => (checked ??= refuseOldService(connection.client));
+    const beforeChange = () => (checked ??= versionOf(connection.client).then(refuseOldService));
     const options = { server, token, actor, traceparent, resendsOnce: true, beforeChange, onWarning };
     // Fail over to the login's other nodes only if the user has named no server, because a user who names a server wants exactly that node.
     const connection: ClientConnection =
@@ -92,16 +92,19 @@ export async function connect(
   };
 }
 
-/** A service before 2.0.0 ignores the fields that it does not know, and so would clear what a command means to keep. */
-async function refuseOldService(client: Client): Promise<void> {
-  const version = await client.health().then(
-    (health) => health.version,
+function versionOf(client: Client): Promise<string | undefined> {
+  return client.health().then(
+    ({ version }) => version,
     (error: unknown) => {
       // The change itself gets the better answer from a service that is not ready.
-      if (error instanceof ApiError) return '';
+      if (error instanceof ApiError) return undefined;
       throw error;
     },
   );
+}
+
+/** A service before 2.0.0 ignores the fields that it does not know, and so would clear what a command means to keep. */
+export function refuseOldService(version = ''): void {
   if (/^[01]\./.test(version)) {
     throw new PoolError('usage', `Nothing was changed, because the service runs ippool ${version}: upgrade it first`);
   }

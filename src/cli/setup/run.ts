@@ -13,6 +13,7 @@ import { hypervisorOf } from '../../features/hypervisors/agent/settings.ts';
 import { ApiError } from '../../client/errors.ts';
 import { ProviderError } from '../../base/provider-error.ts';
 import type { Context } from '../command.ts';
+import { refuseOldService } from '../connect/connection.ts';
 import { Adoption } from './adoption/adoption.ts';
 import { seLinuxChanges } from './confinement.ts';
 import { reportFirewall } from './firewall.ts';
@@ -99,6 +100,10 @@ async function carryOut(setup: Setup, context: Context): Promise<number> {
     await progress.run(plan);
     return progress.finish(plan.steps.length > 0 ? ['The setup has been undone.'] : []);
   }
+
+  // Setup upgrades a local service itself. If a remote one does not answer, the next request says so.
+  const { isRemote, client } = setup.service;
+  if (isRemote) refuseOldService((await client.health().catch(() => undefined))?.version);
 
   for (const { reason, commands } of await seLinuxChanges(setup.programs)) {
     out.warn(`SELinux is enforcing: ${reason}. This should help, but is untested: ${commands}`);
