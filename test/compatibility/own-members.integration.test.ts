@@ -28,6 +28,8 @@ it(
       await nodes.start(id, main);
       await allocateOn(IDS);
       assert.equal(await nodes.keysFor('stranger', id), '');
+      const askForMembers = `curl --silent --output /dev/null --write-out '%{http_code}' http://${nodes.addressOf(id)}/members`;
+      assert.equal((await nodes.on('stranger', askForMembers)).stdout, '401');
     };
 
     await nodes.found(released);
@@ -37,8 +39,6 @@ it(
     await replace(3, released);
     await replace(3);
 
-    const askForMembers = `curl --silent --output /dev/null --write-out '%{http_code}' http://${nodes.addressOf(1)}/members`;
-    assert.equal((await nodes.on('stranger', askForMembers)).stdout, '401');
     assert.equal(new Set(addresses).size, addresses.length);
   },
 );

@@ -100,7 +100,9 @@ export class SeparateNodes {
   /** Returns what etcdctl can read at a node's peer port. */
   async keysFor(host: string, id: number): Promise<string> {
     const flags = `--endpoints http://${this.addressOf(id)} --dial-timeout 2s --command-timeout 2s`;
-    return (await this.on(host, `${etcdctl()} ${flags} get --prefix --keys-only ''`)).stdout;
+    const { code, stdout, stderr } = await this.on(host, `${etcdctl()} ${flags} get --prefix --keys-only ''`);
+    if (code !== 0) assert.match(stderr, /deadline exceeded/, 'etcdctl has failed for another reason than a refusal');
+    return stdout;
   }
 
   async #run(line: string): Promise<string> {
