@@ -253,7 +253,7 @@ install_timer() {
   file=$timers/$1
   [ -d "$timers" ] || fail "$timers is missing: install cron, or let another timer run $self $2 as $owner every minute"
   if [ -e "$file" ] && grep -qvE "^\* \* \* \* \* .*hook-host\.sh' .* logger -t ippool\$" "$file"; then
-    fail "$file has other lines than this script writes: move any variables to $settings, and any jobs that are not ippool's to another file. Then delete it"
+    fail "$file has lines that this script did not write: move any variables to $settings, and any jobs that are not ippool's to another file. Then delete it"
   fi
 
   choose_timer_script
