@@ -109,9 +109,14 @@ export class PoolError extends Error {
   }
 }
 
+/** Creates the error for a field of a request that cannot be accepted. @param text the whole message */
+export function fieldError(field: string, text: string): PoolError {
+  return new PoolError('invalid_request', text, { field });
+}
+
 /** Creates the error for an invalid field of a request. @param rule says what the value must be, or what to do */
 export function invalid(field: string, rule: string): PoolError {
-  return new PoolError('invalid_request', `${field} is invalid: ${rule}`, { field });
+  return fieldError(field, `${field} is invalid: ${rule}`);
 }
 
 export function invalidCursor(): PoolError {

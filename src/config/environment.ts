@@ -9,6 +9,11 @@ export function environment(): NodeJS.ProcessEnv {
  */
 const ONE_LINE_SECRETS: readonly string[] = ['IPPOOL_TOKEN', 'IPPOOL_POSTGRES'];
 
+/** Returns the variable of a flag, such as IPPOOL_TLS_CERT for `tls-cert`. */
+export function variableOf(flag: string): string {
+  return `IPPOOL_${flag.toUpperCase().replaceAll('-', '_')}`;
+}
+
 /** The value of a variable. An empty variable counts as not set, and so does one that {@link isServiceLink} matches. */
 export function setIn(env: NodeJS.ProcessEnv, name: string): string | undefined {
   const text = env[name] ?? '';

@@ -1,5 +1,5 @@
 import { PoolError } from '../base/errors.ts';
-import { setIn } from './environment.ts';
+import { setIn, variableOf } from './environment.ts';
 import { PARSERS, type SettingParser } from './setting-parsers.ts';
 import { SERVE_SETTINGS, SETTING_ROWS, type SettingName, type SettingRow, type SettingRows } from './settings.ts';
 
@@ -54,7 +54,7 @@ export class SettingValues {
 
   constructor({ flags, env, file, cluster }: SettingSources) {
     for (const { name, kind, variable: alias } of SERVE_SETTINGS) {
-      const variable = `IPPOOL_${name.toUpperCase().replaceAll('-', '_')}`;
+      const variable = variableOf(name);
       const candidates: [unknown, string, number][] = [
         [flags[name], `--${name}`, 0],
         [setIn(env, variable), variable, 1],

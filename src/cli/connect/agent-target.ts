@@ -5,7 +5,7 @@ import { type AgentSettings, DEFAULT_SETTINGS_FILE, readSettings } from '../../f
 import { shellWord } from '../../base/shell-quote.ts';
 import { bestNode } from '../../client/node-choice.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
-import { setIn } from '../../config/environment.ts';
+import { setIn, variableOf } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { defined } from '../parse/input.ts';
@@ -29,7 +29,7 @@ export function localAgent(): AgentSettings | undefined {
 
 /** Builds the connection flags from the agent's settings. If they list several nodes, it prefers a ready one. @throws PoolError `usage` */
 export async function agentTarget(agent: AgentSettings, given: Raw, env: NodeJS.ProcessEnv): Promise<AgentTarget> {
-  const isUnset = (flag: string) => (given[flag] ?? setIn(env, `IPPOOL_${flag.toUpperCase()}`)) === undefined;
+  const isUnset = (flag: string) => (given[flag] ?? setIn(env, variableOf(flag))) === undefined;
   const tokenFile = isUnset('token') ? agent.token_file : undefined;
   const token = tokenFile && readableSecret(tokenFile);
   const flags = defined({

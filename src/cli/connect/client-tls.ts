@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import type { ClientTls } from '../../client/node-fetch.ts';
 import { autoCaIn } from '../../config/auto-tls.ts';
-import { setIn } from '../../config/environment.ts';
+import { setIn, variableOf } from '../../config/environment.ts';
 import type { Raw } from '../../config/setting-values.ts';
 import { PoolError } from '../../base/errors.ts';
 import type { SavedLogin } from './login.ts';
@@ -46,7 +46,7 @@ export function clientTls(flags: Raw, env: NodeJS.ProcessEnv, login?: SavedLogin
 }
 
 function fileOf(name: string, flags: Raw, env: NodeJS.ProcessEnv): Pem | undefined {
-  const variable = `IPPOOL_${name.toUpperCase()}`;
+  const variable = variableOf(name);
   const [path, source] = flags[name] === undefined ? [setIn(env, variable), variable] : [flags[name], `--${name}`];
   return path === undefined ? undefined : readPem(source, String(path));
 }

@@ -13,7 +13,7 @@ import {
 } from '../../features/hypervisors/agent/settings.ts';
 import { ApiError, Client, type Network, Unreachable } from '../../client/client.ts';
 import { nodeFetch } from '../../client/node-fetch.ts';
-import { setIn } from '../../config/environment.ts';
+import { setIn, variableOf } from '../../config/environment.ts';
 import { clientTls } from '../connect/client-tls.ts';
 import { givenTokenOf, isLocalServer, targetOf } from '../connect/target.ts';
 import { readText } from '../input/file.ts';
@@ -64,7 +64,7 @@ export class Service {
     if (problem !== undefined) throw flagError('server', problem);
 
     const [cacert, cert, key] = ['cacert', 'cert', 'key'].map((name) => {
-      const path = input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
+      const path = input.text(name) ?? setIn(env, variableOf(name));
       return path && resolve(path);
     });
     const host = joining?.host ?? input.text('host');

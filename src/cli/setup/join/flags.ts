@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { readMachine } from '../../../features/hypervisors/agent/machine.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings, splitServers } from '../../../features/hypervisors/agent/settings.ts';
 import { isJoinUrl, type JoinSecret, parseJoinSecret, parseNodeSecret } from '../../../api/joining/join-secret.ts';
-import { setIn } from '../../../config/environment.ts';
+import { setIn, variableOf } from '../../../config/environment.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { clientTls } from '../../connect/client-tls.ts';
 import { readText } from '../../input/file.ts';
@@ -25,7 +25,7 @@ export async function joinOf(input: Input, env: NodeJS.ProcessEnv): Promise<Host
       `This host has been set up as ${former.host}, but the join secret is for ${secret.host}. Get one from: ippool host add ${shellWord(former.host)}`,
     );
   }
-  const fileOf = (name: string) => input.text(name) ?? setIn(env, `IPPOOL_${name.toUpperCase()}`);
+  const fileOf = (name: string) => input.text(name) ?? setIn(env, variableOf(name));
   // If the secret has a fingerprint, ignore IPPOOL_CACERT: it may still name an old CA that the service has lost.
   const cacert = secret.fingerprint === undefined ? fileOf('cacert') : input.text('cacert');
   const files = { cacert, cert: fileOf('cert') ?? former?.cert_file, key: fileOf('key') ?? former?.key_file };

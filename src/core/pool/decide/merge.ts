@@ -1,4 +1,4 @@
-import { PoolError } from '../../../base/errors.ts';
+import { fieldError, PoolError } from '../../../base/errors.ts';
 import { changeLabels, isMarkLabel, markOf, userLabelsOf } from '../../own-labels.ts';
 import { type Cidr, formatCidr, lastAddress, parseCidr, sizeOf } from '../../../base/net/cidr.ts';
 import { formatAddress } from '../../../base/net/address.ts';
@@ -63,10 +63,10 @@ export function draftMerge(pool: AddressSpace, network: Network, spec: MergeSpec
   const { id, vrf, vrfField, cidr, cidrText, settings } = network;
   if (spec.prefixLength === cidr.prefixLength) return [];
   if (spec.prefixLength > cidr.prefixLength) {
-    throw invalid('prefix_length', `${cidrText} is larger than a /${spec.prefixLength}: split it instead`);
+    throw fieldError('prefix_length', `${cidrText} is larger than a /${spec.prefixLength}: split it instead`);
   }
   const [largest] = PREFIX_LENGTHS[cidr.family];
-  if (spec.prefixLength < largest) throw invalid('prefix_length', `A network cannot be larger than a /${largest}`);
+  if (spec.prefixLength < largest) throw fieldError('prefix_length', `A network cannot be larger than a /${largest}`);
 
   const block = blockAt(cidr, cidr.base, spec.prefixLength);
   const networks = neighborsIn(pool, block, vrf);
@@ -121,9 +121,11 @@ function neighborsIn(pool: AddressSpace, block: Cidr, vrf: string): Network[] {
     next += sizeOf(network.cidr);
   }
   if (next > lastAddress(block)) return networks;
-  if (networks.length > MAX_PARTS) throw invalid('prefix_length', `${text} contains more than ${MAX_PARTS} networks`);
+  if (networks.length > MAX_PARTS) {
+    throw fieldError('prefix_length', `${text} contains more than ${MAX_PARTS} networks`);
+  }
   const free = `${formatAddress(block.family, next)} in ${text} belongs to no network`;
-  throw invalid(
+  throw fieldError(
     'prefix_length',
     `${free}: only adjacent networks that fill the block can be merged. To enlarge one network, resize it`,
   );
@@ -194,8 +196,4 @@ function placesIn(block: Cidr, networks: readonly Network[], gateway: bigint | u
     ...(hasRanges && { ranges: joined(networks.flatMap(({ settings, cidrText }) => settings.ranges ?? [cidrText])) }),
     ...(pools.length > 0 && { pools }),
   };
-}
-
-function invalid(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', text, { field });
 }

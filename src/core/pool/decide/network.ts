@@ -5,7 +5,7 @@ import { formatRange, normalizeRanges, parseRange, type Range } from '../../../b
 import { findSpecialUse } from '../../../base/net/special-use.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
 import type { ListChange } from '../../../base/collections/list-change.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { fieldError, PoolError } from '../../../base/errors.ts';
 import { inflect, plural } from '../../../base/plural.ts';
 import type { Origin, PoolEvent } from '../events/events.ts';
 import type { NetworkSettings } from '../network/network-settings.ts';
@@ -88,7 +88,7 @@ export function decideAddNetwork(
     throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
   }
   const { vrf = DEFAULT_VRF } = spec;
-  if (!isVrfName(vrf)) throw invalid('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
+  if (!isVrfName(vrf)) throw fieldError('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
 
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
@@ -130,7 +130,7 @@ export function decideUpdateNetwork(
   const meta = changeMetadata(network.settings.meta, spec.meta);
   const gateway = spec.gateway === undefined ? network.gateway : gatewayIn(cidr, spec.gateway ?? undefined, meta);
   if (cidr.family !== network.cidr.family) {
-    throw invalid('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
+    throw fieldError('cidr', `cidr ${formatCidr(cidr)} is not in the same address family as ${network.cidrText}`);
   }
 
   const settings = settingsOf({ ...spec, vrf: network.vrf }, cidr, gateway, network.settings);
@@ -224,12 +224,12 @@ function refuseInvalidEnd(
 ): void {
   if (expires_at === undefined || expires_at === null || expires_at === current) return;
   if (settings.status !== 'reserved') {
-    throw invalid(
+    throw fieldError(
       'expires_at',
       'expires_at is invalid: only a reserved network can expire, so set its status to reserved',
     );
   }
-  if (expires_at <= at) throw invalid('expires_at', 'expires_at is invalid: it must be in the future');
+  if (expires_at <= at) throw fieldError('expires_at', 'expires_at is invalid: it must be in the future');
 }
 
 function settingsOf(
@@ -314,7 +314,7 @@ function endsOf(cidr: Cidr, { reserve_first, reserve_last }: NetworkSpec): Range
   const atLast = BigInt(reserve_last ?? 0);
   if (atFirst + atLast > last - first) {
     const text = `reserve_first and reserve_last would exclude every address of ${formatCidr(cidr)}: choose lower numbers`;
-    throw invalid('reserve_first', text);
+    throw fieldError('reserve_first', text);
   }
   const ends = [
     { family, first, last: first + atFirst - 1n },
@@ -328,7 +328,7 @@ function rangeTexts(cidr: Cidr, ranges: readonly Range[], field: string): string
   for (const range of ranges) {
     if (range.family !== cidr.family || range.first < cidr.base || range.last > lastAddress(cidr)) {
       const text = `${field} ${formatRange(range)} is not inside ${formatCidr(cidr)}: leave it out or correct it`;
-      throw invalid(field, text);
+      throw fieldError(field, text);
     }
   }
   return normalizeRanges(ranges).map(formatRange);
@@ -359,7 +359,7 @@ export function gatewayIn(cidr: Cidr, gateway: Gateway | undefined, meta?: Metad
   const hosts = `${formatAddress(cidr.family, first)} to ${formatAddress(cidr.family, last)}`;
   const what = `gateway ${formatAddress(family, value)} is not a host address of ${formatCidr(cidr)}`;
   const text = `${what}: use one from ${hosts}`;
-  if (!isOutside) throw invalid('gateway', text);
+  if (!isOutside) throw fieldError('gateway', text);
   // The message spells out a command, because many commands take a gateway but few have a flag for `gateway_on_link`.
   const ip = formatAddress(family, value);
   const onLink = `If guests reach it directly, the network needs gateway_on_link. Where you cannot set both at once, omit the gateway, and then run ippool network update ${formatCidr(cidr)} --gateway ${ip} --gateway-on-link`;
@@ -387,14 +387,10 @@ function refuseStrandedGateway(network: Network, cidr: Cidr, value: bigint, meta
 function routerAt({ family, value }: Address): bigint {
   const use = findSpecialUse({ family, base: value, prefixLength: BITS[family] });
   if (!use || use.name === 'link-local') return value;
-  throw invalid(
+  throw fieldError(
     'gateway',
     `gateway ${formatAddress(family, value)} is in ${use.cidr} (${use.name}): use the address of a router`,
   );
-}
-
-function invalid(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', text, { field });
 }
 
 function canonical(value: object): string {

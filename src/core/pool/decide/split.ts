@@ -1,4 +1,4 @@
-import { PoolError } from '../../../base/errors.ts';
+import { fieldError, PoolError } from '../../../base/errors.ts';
 import { type Address, formatAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, sizeOf } from '../../../base/net/cidr.ts';
 import { formatRange, parseRange } from '../../../base/net/range.ts';
@@ -57,7 +57,7 @@ export function decideSplit(network: Network, spec: SplitSpec, idOf: () => strin
 
   for (const gateway of spec.gateways ?? []) {
     if (contains(cidr, gateway)) continue;
-    throw invalid('gateways', `${formatAddress(gateway.family, gateway.value)} is not in ${cidrText}`);
+    throw fieldError('gateways', `${formatAddress(gateway.family, gateway.value)} is not in ${cidrText}`);
   }
   refuseDivided(network, size);
 
@@ -107,7 +107,7 @@ function refuseLength({ cidr, cidrText, subnets }: Network, length: number): voi
   const shortest = Math.max(PREFIX_LENGTHS[cidr.family][0], cidr.prefixLength + 1);
   if (length >= shortest && length <= longest) return;
   const rule = longest === cidr.prefixLength ? 'cannot be split' : `can be split into /${shortest} to /${longest}`;
-  throw invalid('prefix_length', `${cidrText} ${rule}`);
+  throw fieldError('prefix_length', `${cidrText} ${rule}`);
 }
 
 /** Refuses pools and reservations that would span two parts. Allocations are checked later, once the gateways are known. */
@@ -142,13 +142,13 @@ function gatewayOf({ gateway, gatewayText = '', settings }: Network, part: Cidr,
   if (value !== undefined) {
     if (value >= first && value <= last) return value;
     const text = `${formatAddress(part.family, value)} is the network or broadcast address of ${formatCidr(part)}`;
-    throw invalid('gateways', `${text}: specify another gateway for that network`);
+    throw fieldError('gateways', `${text}: specify another gateway for that network`);
   }
   if (spec.gateway === undefined && gateway !== undefined) {
     if (settings.meta?.gateway_on_link) return gateway;
     const owner = formatCidr(blockAt(part, gateway, part.prefixLength));
     const text = `gateway ${gatewayText} stays in ${owner}, and ${formatCidr(part)} needs its own`;
-    throw invalid('gateway', `${text}: set gateway to first, last, or none, or list addresses in gateways`);
+    throw fieldError('gateway', `${text}: set gateway to first, last, or none, or list addresses in gateways`);
   }
   return gatewayIn(part, spec.gateway ?? undefined);
 }
@@ -197,8 +197,4 @@ function metadataIn(
   const own = changeMetadata(meta, { routes, fixed_macs: Object.fromEntries(fixed), marks });
   refuseInvalidFixedMacs(part.cidr, own);
   return own ? { meta: own } : {};
-}
-
-function invalid(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', text, { field });
 }

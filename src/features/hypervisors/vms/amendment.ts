@@ -1,5 +1,5 @@
 import { withinLimit } from '../../../base/collections/list-change.ts';
-import { PoolError } from '../../../base/errors.ts';
+import { fieldError, PoolError } from '../../../base/errors.ts';
 import { severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { attachmentKeysOf } from '../../../core/pool/allocation/attachment.ts';
@@ -119,7 +119,7 @@ function nicsNamed(name: string, nics: readonly VmNic[]): VmNic[] {
   const found = nics.filter((nic) => nic.name === name);
   if (found.length > 0) return found;
   const names = nics.map((nic) => nic.name || 'one without a name').join(', ');
-  throw refusal('nic_changes.remove', `The VM has no NIC ${name} to remove; it has ${names || 'none'}`);
+  throw fieldError('nic_changes.remove', `The VM has no NIC ${name} to remove; it has ${names || 'none'}`);
 }
 
 /** Pairs each change with the NIC that it means. New NICs come last, so that the guest's first NIC stays first. */
@@ -128,7 +128,7 @@ function entriesOf(nics: readonly VmNic[], changes: readonly Change[]): Entry[] 
   for (const change of changes) {
     const meant = nicMeantBy(change, nics);
     const entry = meant && entries.find(({ before }) => before === meant);
-    if (entry?.change) throw refusal(change.field, `Two changes concern the NIC ${meant?.name}: combine them`);
+    if (entry?.change) throw fieldError(change.field, `Two changes concern the NIC ${meant?.name}: combine them`);
     if (entry) entry.change = change;
     else entries.push({ change });
   }
@@ -156,7 +156,7 @@ function nicMeantBy({ nic: { name, mac, ips = [] }, field, added, removed }: Cha
 
   const [loser, second] = nics.filter((nic) => isInAny(nic, removed));
   if (second) {
-    throw refusal(`${field}.name`, `The NICs ${loser?.name} and ${second.name} are both in that network: name one`);
+    throw fieldError(`${field}.name`, `The NICs ${loser?.name} and ${second.name} are both in that network: name one`);
   }
   const inNetwork = nics.filter((nic) => isInAny(nic, added));
   const candidates = inNetwork.length > 0 ? inNetwork : nics;
@@ -170,7 +170,7 @@ function droppedBy({ before, change }: Entry, replaces: boolean): VmAddress[] {
   const isIn = (network: Network) => addresses.some((each) => each.network === network);
   const absent = change.removed.find((network) => !isIn(network));
   if (absent) {
-    throw refusal(`${change.field}.remove_networks`, `The NIC has no address in ${absent.cidrText} to remove`);
+    throw fieldError(`${change.field}.remove_networks`, `The NIC has no address in ${absent.cidrText} to remove`);
   }
 
   const dropped = addresses.filter(({ network }) => change.removed.includes(network));
@@ -225,7 +225,7 @@ function declaredNicOf(
 
   const networks = [...new Set([...staying.map(({ network }) => network), ...(change?.added ?? [])])];
   if (change && !before && networks.length === 0) {
-    throw refusal(`${change.field}.networks`, `The VM has no NIC ${change.nic.name}, and a new NIC needs a network`);
+    throw fieldError(`${change.field}.networks`, `The VM has no NIC ${change.nic.name}, and a new NIC needs a network`);
   }
   if (networks.length === 0) return undefined;
 
@@ -274,10 +274,6 @@ function displacedRouters(addresses: readonly VmAddress[], added: readonly Netwo
     fresh.some((other) => other.cidr.family === network.cidr.family && (!isDeclared || byPosition(other, network) < 0)),
   );
   return isDisplaced ? routers.map(({ network }) => network) : [];
-}
-
-function refusal(field: string, text: string): PoolError {
-  return new PoolError('invalid_request', text, { field });
 }
 
 function hasGateway({ network }: VmAddress): boolean {
