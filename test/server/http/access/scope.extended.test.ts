@@ -183,7 +183,7 @@ describe('a scope that is limited to one network', () => {
       // They need a drift that the scope sees: see features/clouds/service/drift/tenants.extended.test.ts.
       for (const name of ['findIgnored', 'lastSeen', 'countLast']) called.add(`drifts.${name}`);
       // A limited scope has its own realm: see core/roster/realms.test.ts.
-      for (const name of ['visit', 'join', 'noteFor', 'isOutdated']) called.add(`hostLists.${name}`);
+      for (const name of ['visit', 'noteFor', 'isOutdated']) called.add(`hostLists.${name}`);
       called.add('hostLists.sparedHosts'); // for the summary of a caller who sees the whole site
       called.add('usage.forecasts'); // for the metrics, which a limited scope does not see
       // For the console's session, which is no operation of the API.
