@@ -19,7 +19,7 @@
 # IPPOOL_CACERT      PEM file with the authority of an https URL; default: those of the system
 # IPPOOL_TOKEN       secret of a token, if ippool requires one; the role allocator suffices
 # IPPOOL_SECONDS     how long to retry while ippool restarts or its pool is exhausted; default 15
-# IPPOOL_RELEASE     when to release: destroy (default), stop (default under libvirt), or never
+# IPPOOL_RELEASE     when to release: destroy (default; under libvirt, once the domain is undefined), stop, or never
 # IPPOOL_VM_NETWORK  networks by ID, name, or CIDR; default: default. v4,v6 is an address in each; dmz+dmz2 is one, in the first with room.
 # IPPOOL_NETWORK_2, IPPOOL_NETWORK_3 …  the same for later interfaces of a libvirt domain; default IPPOOL_VM_NETWORK; empty for none
 # IPPOOL_NIC         name of the NIC, if the VM has several
@@ -27,6 +27,7 @@
 # IPPOOL_HYPERVISOR  name of this hypervisor, default its host name. It must be unique.
 # IPPOOL_TAKE_OVER   1 starts a VM that another host has started and not stopped, as after that host has crashed
 # IPPOOL_RUN_DIR     folder for the saved responses; default /var/lib/ippool-vm-hook, or ~/.ippool-hook for other users than root
+# IPPOOL_DOMAIN_DIR  folder in which libvirt defines its domains; default /etc/libvirt/qemu
 #
 # Requires curl 7.71 or later. Exit codes: 0 success, 1 ippool refused or is unreachable, or `offer` failed, 2 invalid usage.
 
@@ -41,6 +42,9 @@ release_on=${IPPOOL_RELEASE:-destroy}
 hypervisor=${IPPOOL_HYPERVISOR:-}
 [ -n "$hypervisor" ] || read -r hypervisor 2>/dev/null </proc/sys/kernel/hostname || hypervisor=$(uname -n)
 read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id || boot=''
+# The hardware's ID outlasts a new installation, and differs between clones.
+read -r machine 2>/dev/null </sys/class/dmi/id/product_uuid || read -r machine 2>/dev/null </etc/machine-id || machine=''
+domain_dir=${IPPOOL_DOMAIN_DIR:-/etc/libvirt/qemu}
 # The hook works inside its folder, so relative paths become absolute.
 case ${IPPOOL_CACERT:-} in '' | /*) cacert=${IPPOOL_CACERT:-} ;; *) cacert=$PWD/$IPPOOL_CACERT ;; esac
 case ${IPPOOL_RUN_DIR:-} in
@@ -52,10 +56,11 @@ esac
 unusable='' # why the hook cannot use its folder
 adopted=''  # the files that this call has copied from a folder of the former layout
 key=''      # the VM's part of a file name; empty if the VM can have no files
-lock=''     # exists while this process releases the VM
+kind=vm     # or domain, in a call by libvirt
+locks=''    # the files that exist while this process releases VMs
 spent=0     # milliseconds
 backoff=1
-has_waited=''
+folder='' defined='' resumes='' is_arriving='' has_waited=''
 lf='
 '
 
@@ -90,7 +95,11 @@ check_defaults() {
 #   HOST/URL/VM_ID,….stop.pending      the same for a stop. Without an address in its name, it releases nothing.
 #   HOST/URL/note                      its first line lets ippool notice that it has lost data
 #   HOST/VM_ID,BOOT_ID,PID.release     exists while that process sends a release
+#   HOST/.vms,MACHINE_ID,BOOT_ID/      the VMs that were started in that boot, and not stopped: VM_ID,vm, or under libvirt UUID,domain
+#   HOST/.vms,MACHINE_ID,stopped/      UUID,domain for each domain that was still defined when it stopped
 # HOST and URL are percent-encoded. The URL keeps the addresses of one service from being offered to another.
+
+# BEGIN the folder's protocol. vm-run.sh and the CNI plugin get a copy of this part from vm-hook.sh, by `npm run share`.
 
 # encode TEXT: sets $encoded to the name of a folder, with a leading dot and everything but letters, digits, and -._~ percent-encoded.
 encode() {
@@ -120,6 +129,104 @@ is_own() {
   [ ! -L "$1" ] && [ -d "$1" ] && [ -O "$1" ]
 }
 
+# remove PATHS: takes one path on each line.
+remove() {
+  [ -n "$1" ] || return 0
+  set -f
+  IFS=$lf
+  # shellcheck disable=SC2086 # splits the lines
+  rm -f -- $1 2>/dev/null || true
+  unset IFS
+  set +f
+}
+
+# make_folder BASE HOST SERVICE: creates $folder. If that cannot be used, it sets $unusable to the reason.
+make_folder() {
+  encode "$2"
+  folder=$1/$encoded
+  encode "$3"
+  folder=$folder/$encoded unusable='' wanted='' rounds=0
+
+  for each in "$1" "${folder%/*}" "$folder"; do
+    [ -d "$each" ] || (umask 077 && mkdir -p "$each") 2>/dev/null || unusable="cannot create the folder $each"
+    is_own "$each" || unusable=${unusable:-"$each is a symbolic link, or belongs to another user"}
+    [ -z "$unusable" ] || return 0
+  done
+}
+
+# Sets $note, and $other to the folder of another service that has responses.
+inspect_folder() {
+  note='' other=''
+  [ -z "$unusable" ] || return 0
+  read -r note 2>/dev/null <"$folder/note" || true
+  for each in "${folder%/*}"/*; do
+    if [ "$each" != "$folder" ] && exists "$each"/*.json; then other=$each; fi
+  done
+}
+
+# Call it inside the folder. Sets $listing to the names of all files, followed by the contents of those in $wanted.
+list_files() {
+  IFS=$lf
+  set -- ./*
+  listing="$*"
+  set -f
+  # shellcheck disable=SC2086 # splits the lines. grep prints nothing for an empty file, so printf names each one too.
+  [ -z "$wanted" ] || listing=$listing$lf$(printf '%s:\n' $wanted && grep -H '' $wanted 2>/dev/null) || true
+  set +f
+  unset IFS
+}
+
+# is_ours NAME: whether the server may have this file written or deleted.
+is_ours() {
+  case $1 in */*) return 1 ;; *.json | *.pending) [ -z "$unusable" ] ;; *) return 1 ;; esac
+}
+
+# save NAME TEXT: leaves a file with that text alone, because a full disk would tear it.
+save() {
+  is_ours "$1" || return 0
+  if read -r saved 2>/dev/null <"$folder/$1" && [ "$saved" = "$2" ]; then return; fi
+  printf '%s\n' "$2" 2>/dev/null >"$folder/$1" || unsaved=$1
+}
+
+# obey ANSWER: changes the files as ippool says, and calls `take_order` with each other line. $verdict is empty unless ippool has answered.
+obey() {
+  verdict='' wanted='' warnings='' unsaved='' deleted='' note=''
+  case $1 in 'ippool '*) ;; *) return 0 ;; esac
+
+  set -f
+  IFS=$lf
+  for line in $1; do
+    text=${line#* }
+    case $line in
+      'ippool '*) verdict=$text ;;
+      'save '*) save "${text%% *}" "${text#* }" ;;
+      'delete '*) ! is_ours "$text" || deleted=$deleted$lf$folder/$text ;;
+      'send '*) ! is_ours "$text" || wanted=$wanted$lf./$text ;;
+      'note '*) note=$text ;;
+      'warn '*) warnings="${warnings}ippool: warning: $text$lf" ;;
+      *) take_order "${line%% *}" "$text" ;;
+    esac
+  done
+  unset IFS
+  set +f
+
+  if [ -n "$unsaved" ]; then
+    warn "cannot save $folder/$unsaved, so that address cannot come back after a loss: make the folder writable, or make room in it"
+    return
+  fi
+  remove "$deleted"
+  # The note is overwritten in place, so that another call never finds it empty.
+  [ -z "$note" ] || [ -n "$unusable" ] || printf '%s\n' "$note" 2>/dev/null 1<>"$folder/note" || true
+}
+
+# Whether the request must be repeated with the contents of the files in $wanted.
+wants_more() {
+  rounds=$((rounds + 1))
+  [ "$verdict" = more ] && [ -n "$wanted" ] && [ "$rounds" -lt 200 ]
+}
+
+# END the folder's protocol.
+
 find_default_folder() {
   if is_own /var/lib/ippool-vm-hook || [ -w /var/lib ]; then
     default_folder=/var/lib/ippool-vm-hook
@@ -136,16 +243,10 @@ find_default_folder() {
 open_folder() {
   [ -n "$run_dir" ] || find_default_folder
   base=${run_dir:-$default_folder}
-  encode "$hypervisor"
-  host_name=$encoded
-  encode "${url%/}"
-  folder=$base/$host_name/$encoded
-
-  for each in "$base" "$base/$host_name" "$folder"; do
-    [ -d "$each" ] || mkdir -p "$each" 2>/dev/null || unusable="cannot create the folder $each"
-    is_own "$each" || unusable=${unusable:-"$each is a symbolic link, or belongs to another user"}
-    [ -z "$unusable" ] || return 0
-  done
+  make_folder "$base" "$hypervisor" "${url%/}"
+  [ -z "$unusable" ] || return 0
+  host_name=${folder%/*}
+  host_name=${host_name##*/}
   cd "$folder" 2>/dev/null || unusable="cannot enter the folder $folder"
 
   adopt "$base"
@@ -165,20 +266,10 @@ adopt() {
   done
 }
 
-# remove PATHS: takes one path on each line.
-remove() {
-  [ -n "$1" ] || return 0
-  set -f
-  IFS=$lf
-  # shellcheck disable=SC2086 # splits the lines
-  rm -f -- $1 2>/dev/null || true
-  unset IFS
-  set +f
-}
-
 # open_vm VM_ID: opens the folder, and sets $key.
 open_vm() {
-  open_folder
+  [ -n "$folder" ] || open_folder
+  open_states
   case $1 in .* | *[/,]* | *"$lf"*) return ;; esac # ippool refuses such an ID
   [ -n "$unusable" ] || key=$1
   case $key in # ippool ignores the case of a UUID
@@ -187,9 +278,78 @@ open_vm() {
   esac
 }
 
+# The states of the VMs
+
+running=../.vms,$machine,$boot
+stopped=../.vms,$machine,stopped
+
+# Only a call for a VM creates these folders, because a timer may have a newer copy of this script than the starts.
+open_states() {
+  if [ -n "$unusable" ] || [ -d "$running" ]; then return; fi
+  if exists ../.vms,*; then set --; else set -- *.json; fi
+  mkdir -p "$running" "$stopped" 2>/dev/null || return 0
+
+  # Release 2.0.0 has kept no states, so any VM with a response may run. Only the present boot in a name shows that libvirt has started it.
+  for file; do
+    if [ -e "${file%%,*},.stop.pending" ] || [ -e "$file.stop.pending" ]; then continue; fi
+    case $kind:$file in
+      *:'*.json' | *,copy.json) ;;
+      domain:*,boot="${boot%%-*}".json) true 2>/dev/null >"$running/${file%%,*},domain" || true ;;
+      *) true 2>/dev/null >"$running/${file%%,*},vm" || true ;;
+    esac
+  done
+}
+
+is_running() {
+  [ -e "$running/$1,vm" ] || [ -e "$running/$1,domain" ]
+}
+
+# Prints the UUID of each domain that libvirt defines. It fails if a file has vanished meanwhile, as when a domain is renamed.
+# A hook must not call virsh, which can deadlock.
+definitions() {
+  ! exists "$domain_dir"/*.xml || grep -h '<uuid>' "$domain_dir"/*.xml 2>/dev/null || [ $? -eq 1 ]
+}
+
+# is_defined UUID: the first call reads the definitions. In doubt, a domain is defined, and a later call looks again.
+is_defined() {
+  [ -n "$defined" ] || defined=$(definitions && echo .) || defined=unknown
+  case $defined in unknown | *"$1"*) ;; *) return 1 ;; esac
+}
+
+# catch_up [STAMP]: leaves markers for the calls that never come: the stop of a VM that a reboot has ended, and the release of an undefined domain.
+# A cloned disk has the states of another machine, whose guests may still run, so those are left alone.
+catch_up() {
+  if [ -n "$unusable" ] || [ ! -d "$stopped" ]; then return; fi
+  for earlier in ../.vms,"$machine",*; do
+    case $earlier in "$running" | "$stopped") continue ;; esac
+    for state in "$earlier"/*,vm "$earlier"/*,domain; do
+      [ -e "$state" ] || continue
+      state=${state##*/}
+      true 2>/dev/null >"./${state%,*},.stop.pending" || true
+      case $state in *,domain) true 2>/dev/null >"$stopped/$state" || true ;; esac
+    done
+    rm -rf "$earlier"
+  done
+
+  if [ "$release_on" = never ] || [ ! -r "$domain_dir" ]; then return; fi
+  # libvirt replaces a file to change it, so nothing is new while the stamp is newer than libvirt's folder.
+  # shellcheck disable=SC3013 # dash, bash, and BusyBox have -nt
+  if [ -n "${1:-}" ] && [ "$1" -nt "$domain_dir" ]; then return; fi
+  [ -z "${1:-}" ] || true 2>/dev/null >"$1" || true
+  for state in "$stopped"/*; do
+    [ -e "$state" ] || continue
+    vm=${state##*/}
+    vm=${vm%,*}
+    if is_defined "$vm" || is_running "$vm"; then continue; fi
+    leave_markers "$vm" stop.pending
+    forget_responses "$vm" stop.pending "$state"
+  done
+  [ "$defined" != unknown ] || remove "${1:-}"
+}
+
 # Requests
 
-# send SECONDS ROUTE CURL_ARGUMENT…: makes one attempt. Sets $answer, its HTTP $status, and $verdict, which is empty unless ippool has answered.
+# send SECONDS ROUTE CURL_ARGUMENT…: makes one attempt. Sets its HTTP $status, and obeys the answer.
 send() {
   limit=$1 route=$2
   shift 2
@@ -208,7 +368,7 @@ Authorization: Bearer ${IPPOOL_TOKEN:-}
 EOF
   ) || curl_code=$?
 
-  status=000 verdict=''
+  status=000
   set -- "${answer##*"$lf"}"
   case $1 in
     ???\ *.??????)
@@ -217,7 +377,14 @@ EOF
       [ "$curl_code" -ne 0 ] || status=${1% *}
       ;;
   esac
-  case $curl_code:$answer in '0:ippool '*) verdict=${answer%%"$lf"*} verdict=${verdict#ippool } ;; esac
+
+  # The texts wait for `finish`, because only those of the last attempt count.
+  output='' reason='' is_offered='' is_released='' is_arriving='' departed=''
+  [ "$curl_code" -eq 0 ] || answer=''
+  obey "$answer"
+  for vm in $departed; do
+    if [ -d "$running" ] && ! exists ../.vms,*,"$boot/$vm",*; then forget_responses "$vm"; fi
+  done
 }
 
 # Whether a repetition of the last request may succeed. Every request of this script can safely be repeated.
@@ -252,18 +419,6 @@ not_from_ippool() {
   fail "the response from $url is not from ippool: check IPPOOL_URL, and which program listens there"
 }
 
-# is_response NAME: whether the server may have this file written or deleted.
-is_response() {
-  case $1 in */*) return 1 ;; *.json) [ -z "$unusable" ] ;; *) return 1 ;; esac
-}
-
-# save NAME TEXT: leaves a file with that text alone, because a full disk would tear it.
-save() {
-  is_response "$1" || return 0
-  if read -r saved 2>/dev/null <"./$1" && [ "$saved" = "$2" ]; then return; fi
-  printf '%s\n' "$2" 2>/dev/null >"./$1" || unsaved=$1
-}
-
 # add_variable NAME=VALUE: the caller passes the output to eval, so it may contain only known names, and addresses or numbers.
 add_variable() {
   name=${1%%=*} value=${1#*=}
@@ -274,42 +429,24 @@ add_variable() {
   output=$output$1$lf
 }
 
-# Changes the files as $answer says, and keeps its texts for `finish`, because only those of the last attempt count.
-obey() {
-  output='' warnings='' failure='' unsaved='' deleted='' note='' is_offered='' is_released=''
-  [ -n "$verdict" ] || return 0
-
-  set -f
-  IFS=$lf
-  for line in $answer; do
-    text=${line#* }
-    case $line in
-      'save '*) save "${text%% *}" "${text#* }" ;;
-      'delete '*) ! is_response "$text" || deleted=$deleted$lf$text ;;
-      'note '*) note=$text ;;
-      'set '*) add_variable "$text" ;;
-      'say '*) [ "$route" != offer ] || output=$output$text$lf ;;
-      'warn '*) warnings="${warnings}ippool: warning: $text$lf" ;;
-      'fail '*) failure=$text ;;
-      offered) is_offered=true ;;
-      released) is_released=true ;;
-    esac
-  done
-  unset IFS
-  set +f
-
-  if [ -n "$unsaved" ]; then
-    warn "cannot save $folder/$unsaved, so that address cannot come back after a loss: make the folder writable, or make room in it"
-    return
-  fi
-  remove "$deleted"
-  # The note is overwritten in place, so that another call never finds it empty.
-  [ -z "$note" ] || [ -n "$unusable" ] || printf '%s\n' "$note" 2>/dev/null 1<>note || true
+# take_order ORDER TEXT
+take_order() {
+  case $1 in
+    set) add_variable "$2" ;;
+    say) [ "$route" != offer ] || output=$output$2$lf ;;
+    fail) reason=$2 ;;
+    offered) is_offered=true ;;
+    released) is_released=true ;;
+    arriving) is_arriving=true ;;
+    # The VM is recorded for another host. Restored data may be wrong, so the files of a VM that runs here stay.
+    elsewhere) case $2 in .* | *[!A-Za-z0-9._:@+~{}-]*) ;; *) departed="$departed $2" ;; esac ;;
+  esac
 }
 
 # Prints the outcome of the last attempt, and fails if that has.
 finish() {
   case $verdict:$status:$curl_code in
+    more:*) reason=${reason:-"$url did not take the saved responses: upgrade the service before the hook"} ;;
     :000:60 | :000:77) fail "cannot verify the certificate of $url: set IPPOOL_CACERT to a readable file with its CA certificate, and check its host names and expiry" ;;
     :000:*) fail "no response from $url" ;;
     :2??:*) not_from_ippool ;;
@@ -320,31 +457,60 @@ finish() {
   # A timer may have a newer copy of this script than the calls that stop the VMs, so an offer leaves the adopted files.
   [ "$route" = offer ] || [ -n "$unusable" ] || remove "$adopted"
   printf %s "$warnings" >&2
-  [ "$verdict" = ok ] || fail "${failure:-status $status from $url}"
+  [ "$verdict" = ok ] || fail "${reason:-status $status from $url}"
   printf %s "$output"
-  [ -z "$failure" ] || fail "$failure"
+  [ -z "$reason" ] || fail "$reason"
 }
 
 # Releases
 
-# Repeats the releases and stops that earlier calls have left undone. The lock comes first, so that a start of the VM either has removed the marker,
-# or waits for this request. After a loss, ippool may have a marker kept for later. A few of those are enough for one call.
+# Deletes the locks of processes that have died, and sets $busy to the VMs whose release another process is sending.
+find_busy() {
+  busy=' '
+  for file in ../*.release; do
+    pid=${file##*,}
+    case $file in
+      '../*.release' | *,"$boot,$$".release) continue ;;
+      *,"$boot",*) if kill -0 "${pid%.release}" 2>/dev/null; then busy="$busy${file%%,*} " && continue; fi ;;
+    esac
+    remove "$file"
+  done
+}
+
+# Repeats the releases and stops that earlier calls have left undone, in as few requests as their URLs allow. Each lock comes first, so that
+# a start of the VM either is seen here, or waits for the request.
 send_pending() {
   [ -z "$unusable" ] || return 0
-  [ ! -r note ] || set -- --data-urlencode note@note
-  kept=0
-  for marker in *.pending; do
-    if [ ! -e "$marker" ] || [ "${marker%%,*}" = "$key" ]; then continue; fi
-    verdict=ok
-    marker_lock=../${marker%%,*},$boot,$$.release
-    if true 2>/dev/null >"$marker_lock" && [ -e "$marker" ]; then
-      send 2 release --get --request DELETE --data-urlencode "pending=$marker" "$@" 2>/dev/null
-      [ "$verdict" != ok ] || remove "$marker"
-    fi
-    remove "$marker_lock"
-    [ "$verdict" != more ] || kept=$((kept + 1))
-    case $verdict:$kept in ok:* | more:[1-4]) ;; *) return 0 ;; esac
+  set -- *.pending
+  find_busy
+  batch='' own_locks=$locks
+  for marker; do
+    vm=${marker%%,*}
+    case $busy../$key\  in *" ../$vm "*) continue ;; esac
+    [ -e "$marker" ] || continue
+    true 2>/dev/null >"../$vm,$boot,$$.release" || continue
+    locks=$locks$lf../$vm,$boot,$$.release
+    if is_running "$vm"; then remove "./$marker"; elif [ -e "$marker" ]; then batch=$batch/$marker; fi
+    [ ${#batch} -lt 4500 ] || send_batch || return 0
   done
+  send_batch || true
+}
+
+# The answer deletes the markers that are done. After a loss, ippool may have some kept for later.
+send_batch() {
+  verdict=ok
+  [ -z "$batch" ] || send_release 2 --data-urlencode "pending=${batch#/}" 2>/dev/null
+  remove "${locks#"$own_locks"}"
+  batch='' locks=$own_locks
+  [ "$verdict" = ok ] || [ "$verdict" = more ]
+}
+
+# send_release SECONDS CURL_ARGUMENT…
+send_release() {
+  limit=$1
+  shift
+  inspect_folder
+  send "$limit" release --get --request DELETE --data-urlencode "note=$note" "$@"
 }
 
 # A release would free the address that this start gets. So remove the VM's markers, and wait for each process that is sending one.
@@ -352,6 +518,7 @@ send_pending() {
 cancel_releases() {
   while [ -n "$key" ]; do
     if exists ../*/"$key",*.pending; then
+      has_stopped=true
       revive_markers
       rm -f ../*/"$key",*.pending || fail "cannot cancel the release of $key: make $folder writable"
     fi
@@ -380,39 +547,52 @@ has_responses() {
   [ -n "$key" ] && exists ../*/"$key,${1:+$1,}"*.json
 }
 
-# forget_responses [stop]: a stop leaves the files of declared addresses, whose names have no boot.
-forget_responses() {
-  ended=''
-  for file in ../*/"$key",*.json; do
-    case ${1:-}:${file##*/} in *,boot=*) ;; stop:*,*,*) continue ;; esac
-    ended=$ended$lf$file
+# leave_markers VM_ID SUFFIX: sets $markers, and $saved_names to the names of the VM's responses, with a slash before each.
+leave_markers() {
+  markers='' saved_names=''
+  for file in "$1",*,*.json; do
+    [ -e "$file" ] || continue
+    [ ${#saved_names} -gt 4000 ] || saved_names=$saved_names/$file
+    if true 2>/dev/null >"./$file.$2"; then markers=$markers$lf$file.$2; fi
   done
-  remove "$ended"
-  [ -z "$adopted" ] || remove "$(printf '%s\n' "$adopted" | grep -F "/$key,")" # or the next call would copy them again
 }
 
-# release VM_ID IP stop|destroy
+# forget_responses VM_ID [SUFFIX [PATHS]]: also removes these paths. A stop leaves the responses of the addresses that a user has allocated.
+forget_responses() {
+  ended=${3:-}
+  if [ "${2:-}" = stop.pending ]; then
+    ended=$ended$lf$(grep -ls '"ippool/hook":' ../*/"$1",*.json) || true
+  else
+    for file in ../*/"$1",*.json; do ended=$ended$lf$file; done
+  fi
+  remove "$ended"
+  [ -z "$adopted" ] || remove "$(printf '%s\n' "$adopted" | grep -F "/$1,")" # or the next call would copy them again
+}
+
+# release VM_ID IP stop|destroy, after open_vm
 release() {
-  open_vm "$1"
   if [ "$3" = stop ]; then suffix=stop.pending; else suffix=pending; fi
   lock=${key:+../$key,$boot,$$.release}
   true 2>/dev/null >"$lock" || lock=''
+  locks=$lock
 
   # The files go first, or a hook that is killed after the release would leave them to be offered.
-  markers=''
+  markers='' saved_names='' states=$running/$key,vm$lf$running/$key,domain
   if has_responses "$2"; then
-    for file in "$key",*,*.json; do
-      if [ -e "$file" ] && true 2>/dev/null >"./$file.$suffix"; then markers=$markers$lf$file.$suffix; fi
-    done
-    forget_responses "${boot:+$3}"
+    leave_markers "$key" "$suffix"
+    forget_responses "$key" "$suffix" "$states"
+  elif [ -z "$2" ] && is_running "$key"; then
+    remove "$states"
   fi
 
-  has_note=''
-  [ -n "$unusable" ] || [ ! -r note ] || has_note=true
+  catch_up
   while :; do
     send_pending
-    send 5 release --get --request DELETE --data-urlencode "vm_id=$1" --data "command=$3" \
-      ${2:+--data-urlencode "ip=$2"} ${has_note:+--data-urlencode note@note}
+    if [ "$3" = stop ]; then
+      send_release 5 --data-urlencode "vm_id=$1" ${2:+--data-urlencode "ip=$2"} --data command=stop --data-urlencode "saved=$saved_names"
+    else
+      send_release 5 --data-urlencode "vm_id=$1" ${2:+--data-urlencode "ip=$2"} --data command=destroy
+    fi
     wait_to_retry || break
     if [ -n "$lock" ] && [ ! -e "$lock" ]; then
       warn "$1 is starting again, so it keeps its addresses"
@@ -420,62 +600,51 @@ release() {
     fi
   done
 
-  obey
-  if [ -n "$is_released" ] && has_responses; then # the VM may have got this IP after its last start
-    forget_responses
-    obey # saves again what a stop has spared
-  fi
+  # The VM may have got this IP after its last start.
+  if [ -n "$is_released" ] && has_responses; then forget_responses "$key" '' "$states"; fi
   if [ "$verdict" = ok ]; then
     remove "$markers$lf$lock"
+    locks=''
   elif [ -n "$markers" ]; then
     warn "this host's next call repeats the release of $1"
-    if [ "$verdict" = more ]; then warn "$failure" && return; fi
+    if [ "$verdict" = more ]; then warn "$reason" && return; fi
   fi
   finish
 }
 
 # report_stop VM_ID, after open_vm: makes one short attempt, and never fails, because the VM keeps its addresses either way.
 report_stop() {
-  send 2 release --get --request DELETE --data-urlencode "pending=$1,.stop.pending" 2>/dev/null
-  obey
-  if [ -n "$is_released" ] && has_responses; then forget_responses; fi # the VM has migrated
+  id=$1
+  set -- "$key",*,boot=*.json
+  [ -e "$1" ] || set --
+  ! is_running "$key" || remove "$running/$key,vm$lf$running/$key,domain"
+  catch_up
+
+  send_release 2 --data-urlencode "pending=$id,.stop.pending" ${1:+--data-urlencode "saved=$(printf /%s "$@")"} 2>/dev/null
+  if [ -n "$is_released" ] && has_responses; then forget_responses "$key"; fi # the VM has migrated
   if [ "$verdict" = ok ]; then
     send_pending
     return 0
   fi
 
   [ -z "$key" ] || true 2>/dev/null >"./$key,.stop.pending" || true
-  warn "$url has not recorded that $1 has stopped${failure:+ ($failure)}. Until this host's next call repeats that, another host may refuse to start it"
+  warn "$url has not recorded that $id has stopped${reason:+ ($reason)}. Until this host's next call repeats that, another host may refuse to start it"
 }
 
 # Starts and offers
 
-# report SECONDS ROUTE CURL_ARGUMENT…: makes one attempt, with the files as they are now. $files says how much of them it sends.
+# report SECONDS ROUTE CURL_ARGUMENT…: makes one attempt, with the files as they are now. If $files is none, it lists none of them.
 report() {
-  names='' contents='' other=''
-  if [ -z "$unusable" ]; then
-    send_pending
-    [ ! -r note ] || set -- "$@" --data-urlencode note@note
-    for each in "${folder%/*}"/*; do
-      if [ "$each" != "$folder" ] && exists "$each"/*.json; then other=$each; fi
-    done
-    [ "$files" = none ] || list_files ./*
-  fi
+  listing=''
+  [ -n "$unusable" ] || [ "$files" = none ] || list_files
+  inspect_folder
 
-  send "$@" --data-urlencode "folder=$folder" --data-urlencode "other=$other" --data-urlencode "unusable=$unusable" \
-    --data "files=$files&boot=$boot&release=$release_on" --header 'Content-Type: text/plain' --data-binary @- <<EOF
+  send "$@" --data-urlencode "note=$note" --data-urlencode "folder=$folder" --data-urlencode "other=$other" \
+    --data-urlencode "unusable=$unusable" --data "files=$files&boot=$boot&release=$release_on" \
+    --header 'Content-Type: text/plain' --data-binary @- <<EOF
 
-$names
-$contents
+$listing
 EOF
-  obey
-}
-
-list_files() {
-  IFS=$lf
-  names="$*"
-  unset IFS
-  [ "$files" != all ] || contents=$(grep -H '' ./*.json 2>/dev/null) || true
 }
 
 # start VM_ID HOSTNAME MIGRATING [MAC…]: an address for each NIC in each of its networks, or none at all. MIGRATING is true, false, or empty.
@@ -496,24 +665,34 @@ start() {
     all_networks=$all_networks$networks
   done
   [ -n "$all_networks" ] || return 0
-  set -- "$@" --data-urlencode "vm_id=$id" --data-urlencode "hostname=$hostname" --data-urlencode "nic=${IPPOOL_NIC:-}" --data "migrating=$migrating&take_over=$take_over"
+  set -- "$@" --data-urlencode "vm_id=$id" --data-urlencode "hostname=$hostname" --data-urlencode "nic=${IPPOOL_NIC:-}" --data "migrating=$migrating&take_over=$take_over&kind=$kind&resumes=$resumes"
 
   open_vm "$id"
-  was_stopped=''
-  [ -z "$key" ] || [ ! -e "$key,.stop.pending" ] || was_stopped=true
+  catch_up "$running/checked"
+  was_running=true has_stopped=''
+  is_running "$key" || was_running=''
+  # Without its state, a running domain would pass for a stopped one.
+  [ -z "$key" ] || true 2>/dev/null >"$running/$key,$kind" || remove "$stopped/$key,domain"
   cancel_releases
-  files=names
+
+  files=names has_sent_contents=''
   while :; do
-    report 5 start "$@"
-    if [ "$verdict:$files" = more:names ]; then files=all; else wait_to_retry || break; fi
+    [ -n "$wanted" ] || send_pending
+    report 5 start "$@" --data "stopped=$has_stopped"
+    if wants_more; then has_sent_contents=true; else wait_to_retry || break; fi
   done
 
   # Responses that ippool cannot take must not stop a start.
-  if [ "$files:$is_offered" = all: ] && { [ "$status" = 413 ] || failed_temporarily; }; then
+  if [ -z "$is_offered" ] && { [ "$status" = 413 ] || { [ -n "$has_sent_contents" ] && failed_temporarily; }; }; then
     files=none
-    report 3 start "$@"
+    report 3 start "$@" --data "stopped=$has_stopped"
   fi
-  [ "$verdict" = ok ] || [ -z "$was_stopped" ] || true 2>/dev/null >"./$key,.stop.pending" || true
+
+  # The VM will not boot, but ippool may have recorded the start.
+  if [ "$verdict" != ok ] && [ -n "$key" ] && [ -z "$was_running$migrating" ]; then
+    remove "$running/$key,$kind"
+    if [ -n "$has_stopped" ] || failed_temporarily; then true 2>/dev/null >"./$key,.stop.pending" || true; fi
+  fi
   finish
 }
 
@@ -526,11 +705,17 @@ offer() {
   [ -z "$unusable" ] || fail "$unusable: run this with the user and the IPPOOL_RUN_DIR that start the VMs. It must be a real folder that this user owns"
   [ -e note ] || exists ./*.json || check_settings
 
-  files=all
+  catch_up
+  files=names
   while :; do
+    if [ -z "$wanted" ]; then
+      send_pending
+      # ippool rewrites the responses that a power failure has torn.
+      wanted=$(grep -sL '}]}$' ./*.json) || true
+    fi
     seconds_left || true
     report $((left > 5 ? left : 5)) offer
-    wait_to_retry || break
+    wants_more || wait_to_retry || break
   done
   finish
 }
@@ -551,11 +736,10 @@ If the starts use that folder, unset IPPOOL_RUN_DIR. If they no longer do, take 
   cp -pu $other/* . && rm -r $other"
 }
 
-# libvirt NAME OPERATION: the XML of the domain is on stdin. It may contain passwords, so it stays here. https://libvirt.org/hooks.html
-libvirt() {
-  release_on=${IPPOOL_RELEASE:-stop}
-  case $2:$release_on in prepare:* | migrate:* | release:stop) ;; *) return 0 ;; esac
+# libvirt: https://libvirt.org/hooks.html
 
+# Sets $uuid and $macs from the XML on stdin. It may contain passwords, so it stays here.
+read_domain() {
   uuid='' macs=''
   # shellcheck disable=SC2013 # the matches are words
   for word in $(grep -oE "<uuid>[0-9A-Fa-f-]+<|<mac address=['\"][0-9A-Fa-f:]+"); do
@@ -565,12 +749,63 @@ libvirt() {
     esac
   done
   [ -n "$uuid" ] || fail "the definition of $1 has no UUID"
+}
 
+# start_domain NAME MIGRATING
+start_domain() {
+  read_domain "$1"
   # shellcheck disable=SC2086 # a list of words
+  start "$uuid" "$1" "$2" ${IPPOOL_MAC:-$macs}
+}
+
+# end_domain NAME REASON: libvirt names the reason since 10.5. A saved domain that is not defined gets no state, and so stays allocated.
+end_domain() {
+  read_domain "$1"
+  open_vm "$uuid"
+  keeps=''
+  case $release_on:$2 in never:* | *:saved | *':from snapshot') keeps=true ;; esac
+  ! has_flag wake || keeps=true # it has failed to wake, and is still saved
+  if has_flag wake || has_flag live || has_flag cold; then remove "$flag.wake$lf$flag.live$lf$flag.cold"; fi
+
+  if is_defined "$uuid"; then
+    [ -z "$key" ] || true 2>/dev/null >"$stopped/$key,domain" || true
+    [ "$release_on" = stop ] || keeps=true
+  elif [ -n "$key" ] && [ -e "$stopped/$key,domain" ]; then
+    remove "$stopped/$key,domain"
+  fi
+  if [ -n "$keeps" ]; then report_stop "$uuid"; else release "$uuid" '' stop; fi
+}
+
+# A start is several calls. Flags tell the later ones that the domain wakes from a saved state, migrates live, or has changed hosts cold.
+set_flag() {
+  [ -n "$unusable" ] || true 2>/dev/null >"$flag.$1" || true
+}
+
+has_flag() {
+  [ -z "$unusable" ] && [ -e "$flag.$1" ]
+}
+
+# libvirt NAME OPERATION REASON
+libvirt() {
+  case $2 in restore | migrate | prepare | started | release) ;; *) return 0 ;; esac
+  kind=domain flag=$running/$1
+  open_folder
+  open_states
+
   case $2 in
-    prepare) start "$uuid" "$1" '' ${IPPOOL_MAC:-$macs} ;;
-    migrate) start "$uuid" "$1" true ${IPPOOL_MAC:-$macs} ;;
-    release) release "$uuid" '' stop ;;
+    restore) set_flag wake ;;
+    migrate) set_flag live ;;
+    prepare)
+      ! has_flag wake || resumes=true
+      if has_flag live; then start_domain "$1" true; else start_domain "$1" ''; fi
+      [ -z "$is_arriving" ] || has_flag live || set_flag cold
+      ;;
+    # Only now does a domain leave its former host, where it might still have run. libvirt kills the guest if this call fails.
+    started)
+      ! has_flag cold || (start_domain "$1" false) || true
+      if has_flag wake || has_flag cold; then remove "$flag.wake$lf$flag.cold"; fi
+      ;;
+    release) end_domain "$1" "$3" ;;
   esac >/dev/null # libvirt would take any output for a new definition of the domain
 }
 
@@ -584,7 +819,7 @@ esac
 [ $# -eq 1 ] || [ -n "${2:-}" ] || usage
 check_defaults
 umask 077
-trap '[ ! -e "$lock" ] || remove "$lock"' EXIT
+trap 'remove "$locks"' EXIT
 trap 'exit 1' HUP INT TERM
 
 case $#:${1:-} in
@@ -593,16 +828,19 @@ case $#:${1:-} in
   [23]:start) start "$2" "${3:-}" '' ;;
   [23]:migrate-begin) start "$2" "${3:-}" true ;;
   [23]:migrate-end) start "$2" "${3:-}" false ;;
-  [23]:stop) if [ "$release_on" = stop ]; then release "$2" "${3:-}" stop; else open_vm "$2" && report_stop "$2"; fi ;;
+  [23]:stop)
+    open_vm "$2"
+    if [ "$release_on" = stop ]; then release "$2" "${3:-}" stop; else report_stop "$2"; fi
+    ;;
   [23]:destroy)
+    open_vm "$2"
     if [ "$release_on" != never ]; then
       release "$2" "${3:-}" destroy
     else
-      open_vm "$2"
-      ! has_responses "${3:-}" || forget_responses
+      ! has_responses "${3:-}" || forget_responses "$key"
       report_stop "$2"
     fi
     ;;
-  4:*) case $3 in begin | end) libvirt "$1" "$2" ;; *) usage ;; esac ;; # libvirt passes NAME OPERATION begin|end -
+  4:*) case $3 in begin | end) libvirt "$1" "$2" "$4" ;; *) usage ;; esac ;; # libvirt passes NAME OPERATION begin|end REASON
   *) usage ;;
 esac

@@ -146,7 +146,9 @@ release() {
   esac
 }
 
-# The saved responses. Their layout and their protocol are those of vm-hook.sh. This script does not call it, because it is installed alone.
+# The saved responses. Their layout is that of vm-hook.sh. This script does not call it, because it is installed alone.
+
+# BEGIN the folder's protocol. vm-run.sh and the CNI plugin get a copy of this part from vm-hook.sh, by `npm run share`.
 
 # encode TEXT: sets $encoded to the name of a folder, with a leading dot and everything but letters, digits, and -._~ percent-encoded.
 encode() {
@@ -165,85 +167,145 @@ encode() {
   done
 }
 
-# Creates $folder. If it cannot be used, sets $unusable to the reason.
+# Whether the first match of a pattern exists.
+exists() {
+  [ -e "$1" ]
+}
+
+# Whether a folder is this user's. Otherwise, another user could choose what the hook offers.
+is_own() {
+  # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
+  [ ! -L "$1" ] && [ -d "$1" ] && [ -O "$1" ]
+}
+
+# remove PATHS: takes one path on each line.
+remove() {
+  [ -n "$1" ] || return 0
+  set -f
+  IFS=$lf
+  # shellcheck disable=SC2086 # splits the lines
+  rm -f -- $1 2>/dev/null || true
+  unset IFS
+  set +f
+}
+
+# make_folder BASE HOST SERVICE: creates $folder. If that cannot be used, it sets $unusable to the reason.
+make_folder() {
+  encode "$2"
+  folder=$1/$encoded
+  encode "$3"
+  folder=$folder/$encoded unusable='' wanted='' rounds=0
+
+  for each in "$1" "${folder%/*}" "$folder"; do
+    [ -d "$each" ] || (umask 077 && mkdir -p "$each") 2>/dev/null || unusable="cannot create the folder $each"
+    is_own "$each" || unusable=${unusable:-"$each is a symbolic link, or belongs to another user"}
+    [ -z "$unusable" ] || return 0
+  done
+}
+
+# Sets $note, and $other to the folder of another service that has responses.
+inspect_folder() {
+  note='' other=''
+  [ -z "$unusable" ] || return 0
+  read -r note 2>/dev/null <"$folder/note" || true
+  for each in "${folder%/*}"/*; do
+    if [ "$each" != "$folder" ] && exists "$each"/*.json; then other=$each; fi
+  done
+}
+
+# Call it inside the folder. Sets $listing to the names of all files, followed by the contents of those in $wanted.
+list_files() {
+  IFS=$lf
+  set -- ./*
+  listing="$*"
+  set -f
+  # shellcheck disable=SC2086 # splits the lines. grep prints nothing for an empty file, so printf names each one too.
+  [ -z "$wanted" ] || listing=$listing$lf$(printf '%s:\n' $wanted && grep -H '' $wanted 2>/dev/null) || true
+  set +f
+  unset IFS
+}
+
+# is_ours NAME: whether the server may have this file written or deleted.
+is_ours() {
+  case $1 in */*) return 1 ;; *.json | *.pending) [ -z "$unusable" ] ;; *) return 1 ;; esac
+}
+
+# save NAME TEXT: leaves a file with that text alone, because a full disk would tear it.
+save() {
+  is_ours "$1" || return 0
+  if read -r saved 2>/dev/null <"$folder/$1" && [ "$saved" = "$2" ]; then return; fi
+  printf '%s\n' "$2" 2>/dev/null >"$folder/$1" || unsaved=$1
+}
+
+# obey ANSWER: changes the files as ippool says, and calls `take_order` with each other line. $verdict is empty unless ippool has answered.
+obey() {
+  verdict='' wanted='' warnings='' unsaved='' deleted='' note=''
+  case $1 in 'ippool '*) ;; *) return 0 ;; esac
+
+  set -f
+  IFS=$lf
+  for line in $1; do
+    text=${line#* }
+    case $line in
+      'ippool '*) verdict=$text ;;
+      'save '*) save "${text%% *}" "${text#* }" ;;
+      'delete '*) ! is_ours "$text" || deleted=$deleted$lf$folder/$text ;;
+      'send '*) ! is_ours "$text" || wanted=$wanted$lf./$text ;;
+      'note '*) note=$text ;;
+      'warn '*) warnings="${warnings}ippool: warning: $text$lf" ;;
+      *) take_order "${line%% *}" "$text" ;;
+    esac
+  done
+  unset IFS
+  set +f
+
+  if [ -n "$unsaved" ]; then
+    warn "cannot save $folder/$unsaved, so that address cannot come back after a loss: make the folder writable, or make room in it"
+    return
+  fi
+  remove "$deleted"
+  # The note is overwritten in place, so that another call never finds it empty.
+  [ -z "$note" ] || [ -n "$unusable" ] || printf '%s\n' "$note" 2>/dev/null 1<>"$folder/note" || true
+}
+
+# Whether the request must be repeated with the contents of the files in $wanted.
+wants_more() {
+  rounds=$((rounds + 1))
+  [ "$verdict" = more ] && [ -n "$wanted" ] && [ "$rounds" -lt 200 ]
+}
+
+# END the folder's protocol.
+
 # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
 open_folder() {
   # The hook's settings file may name a folder of the hook's user, or one that a reboot empties.
   base=${IPPOOL_RUN_DIR:-$last_taps}
   if [ "$base" = /run/ippool-vm-hook ] || { [ -e "$base" ] && [ ! -O "$base" ]; }; then base=$last_taps; fi
   case $base in /*) ;; *) base=$PWD/$base ;; esac
-
-  encode "$host"
-  folder=$base/$encoded
-  encode "${url%/}"
-  folder=$folder/$encoded unusable=''
-
-  [ -d "$folder" ] || (umask 077 && mkdir -p "$folder") 2>/dev/null || unusable="cannot create the folder $folder"
-  for each in "$base" "${folder%/*}" "$folder"; do
-    if [ -L "$each" ] || [ ! -O "$each" ]; then unusable=${unusable:-"$each is a symbolic link, or belongs to another user"}; fi
-  done
+  make_folder "$base" "$host" "${url%/}"
 }
 
-exists() {
-  [ -e "$1" ]
-}
-
-# Prints the names of the saved responses, and their contents if $files is all.
-print_files() {
-  cd "$folder" || return
-  printf '%s\n' ./*
-  [ "$files" != all ] || grep -H '' ./*.json 2>/dev/null
-}
-
-# report ROUTE [FLAG…]: makes one attempt with the files as they are now, and obeys the answer. Sets $verdict, $warnings, and $reason.
+# report ROUTE [FLAG…]: makes one attempt with the files as they are now, and obeys the answer.
 report() {
-  route=$1 listing='' other='' note=''
+  route=$1 listing='' reason=''
   shift
-  if [ -z "$unusable" ]; then
-    listing=$(print_files) || true
-    read -r note 2>/dev/null <"$folder/note" || true
-    for each in "${folder%/*}"/*; do
-      if [ "$each" != "$folder" ] && exists "$each"/*.json; then other=$each; fi
-    done
-  fi
+  [ -n "$unusable" ] || listing=$(cd "$folder" && list_files && printf %s "$listing") || true
+  inspect_folder
 
   request "hook/$route" "$@" --header 'Accept: text/plain' --header 'Content-Type: text/plain' --data-urlencode "host=$host" \
     --data-urlencode "note=$note" --data-urlencode "folder=$folder" --data-urlencode "other=$other" --data-urlencode "unusable=$unusable" \
-    --data "program=vm-run&files=$files&boot=$boot" --data-binary @/dev/fd/3 3<<EOF
+    --data "program=vm-run&files=names&boot=$boot" --data-binary @/dev/fd/3 3<<EOF
 
 $listing
 EOF
-  verdict='' warnings='' reason='' is_saved=true
-  case $body in 'ippool '*) obey ;; esac
+  obey "$body"
 }
 
-# The files to save come first. If that fails, the other files stay as they are.
-obey() {
-  while read -r order text; do
-    case $order:$is_saved:$unusable:${text%% *} in
-      ippool:*) verdict=$text ;;
-      set:*) set_variable "$text" ;;
-      warn:*) warnings="${warnings}ippool: warning: $text$lf" ;;
-      fail:*) reason=$text ;;
-      */*) ;;
-      save:true::*.json) save "$folder/${text%% *}" "${text#* }" ;;
-      delete:true::*.json) rm -f "$folder/${text%% *}" || true ;;
-      note:true::*) printf '%s\n' "$text" 2>/dev/null 1<>"$folder/note" || true ;;
-    esac
-  done <<EOF
-$body
-EOF
-}
-
-# save FILE TEXT: leaves a file with that text alone, because a full disk would tear it.
-save() {
-  if read -r saved 2>/dev/null <"$1" && [ "$saved" = "$2" ]; then return; fi
-  printf '%s\n' "$2" 2>/dev/null >"$1" || is_saved=false
-  $is_saved || warn "cannot save $1, so that address cannot come back after a loss: make the folder writable, or make room in it"
-}
-
-# set_variable NAME=VALUE: accepts only known names, and values that mean nothing to the shell.
-set_variable() {
+# take_order ORDER TEXT: sets only known variables, and only to values that mean nothing to the shell.
+take_order() {
+  [ "$1" != fail ] || reason=$2
+  [ "$1" = set ] || return 0
+  shift
   case $1 in
     *=*[!A-Za-z0-9.:/_-]*) ;;
     VM_MAC=* | VM_IP=* | VM_INDEX=* | VM_GATEWAY=* | VM_PREFIX_LENGTH=* | VM_MTU=*) eval "$1" ;;
@@ -253,12 +315,8 @@ set_variable() {
 
 # call ROUTE [FLAG…]: reports the names of the files, and their contents if ippool asks for them. Fails if ippool refuses.
 call() {
-  files=names
   retry report "$@"
-  if [ "$verdict" = more ]; then
-    files=all
-    retry report "$@"
-  fi
+  while wants_more; do retry report "$@"; done
 
   [ "$verdict" != ok ] || return 0
   printf %s "$warnings" >&2
@@ -358,7 +416,7 @@ clean_up() {
 allocate() {
   VM_TAP=$tap VM_IP='' subnet='' is_new=false is_lease=false
   call start --data-urlencode "vm_id=$id" --data-urlencode "networks=$network" --data-urlencode "wished_mac=${IPPOOL_MAC:-auto}" \
-    --data "lifetime=$wanted&take_over=$take_over&machine=$machine"
+    --data "lifetime=$lifetime_wanted&take_over=$take_over&machine=$machine"
   printf %s "$warnings" >&2
   [ -n "$VM_IP" ] || not_from_ippool
   if [ "$is_new" = true ] || [ "$lifetime" = run ]; then ip=$VM_IP; fi
@@ -521,12 +579,12 @@ finish() {
 }
 
 run() {
-  failure=125 bridge='' bridge_mtu='' user='' wanted=run take_over=false ip='' lifetime=''
+  failure=125 bridge='' bridge_mtu='' user='' lifetime_wanted=run take_over=false ip='' lifetime=''
   # A caller that still uses the variable's former name would silently get the network "default".
   [ -n "${IPPOOL_VM_NETWORK:-}" ] || [ -z "${IPPOOL_NETWORK:-}" ] ||
     fail 'IPPOOL_NETWORK is a setting of the server: rename it to IPPOOL_VM_NETWORK, or set both' 2
   network=${IPPOOL_VM_NETWORK:-default}
-  [ "${IPPOOL_RELEASE:-}" != never ] || wanted=kept
+  [ "${IPPOOL_RELEASE:-}" != never ] || lifetime_wanted=kept
   id=${1:-}
   case $id in
     '' | -*) usage 'the ID of the VM is missing' ;;
@@ -538,7 +596,7 @@ run() {
       --bridge=?*) bridge=${1#*=} ;;
       --user) case ${2:-} in '' | -*) usage '--user needs the name or number of a user' ;; *) user=$2 && shift ;; esac ;;
       --user=?*) user=${1#*=} ;;
-      --keep) wanted=kept ;;
+      --keep) lifetime_wanted=kept ;;
       --take-over) take_over=true ;;
       --) break ;;
       -*) usage "unknown option $1" ;;
@@ -577,7 +635,7 @@ run() {
   VM_KERNEL_IP=$(kernel_ip)
   choose_mtu
   make_tap
-  [ "$wanted" = run ] || ip=''
+  [ "$lifetime_wanted" = run ] || ip=''
   { command exec 8<&0; } 2>/dev/null || exec 8</dev/null
   start "$@" &
   interrupted=true

@@ -26,6 +26,10 @@ interface Marks {
   readonly addedByAgent: true;
   /** A CNI attachment made this allocation. An allocation without this mark is kept when its last attachment is removed. */
   readonly addedByCni: true;
+  /** A hook's start has chosen this address, so the hook may release it without a `destroy`. config/vm-hook.sh looks for its label. */
+  readonly addedByHook: true;
+  /** The host's own token has reported that the VM has stopped, so the token of another host may start it. */
+  readonly isStopped: true;
   /** The description of each CNI attachment that uses the address, by its key. */
   readonly attachments: ReadonlyMap<string, string>;
   /** The guest whose attachments share the address. */
@@ -155,6 +159,8 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   },
   instance: text('ippool/instance'),
   addedByAgent: flag('ippool/added-by', 'agent'),
+  addedByHook: flag('ippool/hook', 'allocated'),
+  isStopped: flag('ippool/stopped', 'true'),
   addedByCni: flag('ippool/cni', 'allocated'),
   attachments: {
     owns: (label) => label.startsWith(ATTACHMENT),

@@ -41,6 +41,10 @@ async function makeSite(t: TestContext) {
     run,
     hook,
     addToken,
+    /** Returns the refusal of a request by a host's own program, which gets a VM without a host only from an admin. */
+    refusal: async (host: string, vm: string, network = 'default') =>
+      (await attempt(`allocate ${vm} --network ${network}`, host)).stderr.replace(/ \(\w+\)\n[^]*/, '\n'),
+    secretOf: (name: string) => secrets.get(name),
     clientOf: (host: string) => new Client({ server: url, token: secrets.get(host) }),
     follow: (message: string) =>
       run(/have an admin run ippool (.*?)(?: \(\w+\))?$/m.exec(message)?.[1] ?? assert.fail(message)),
@@ -55,37 +59,37 @@ async function makeSite(t: TestContext) {
 
 describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'curl' }) }, () => {
   it('a fixed address without a host reaches its VM after the advised move, which needs no --force', async (t) => {
-    const { run, hook, follow, start } = await makeSite(t);
+    const { run, refusal, follow, start } = await makeSite(t);
     await run('allocate mail{1} --ip 10.20.0.150');
 
-    const { stderr } = await hook('hv1', 'start mail{1}');
+    const stderr = await refusal('hv1', 'mail{1}');
     assert.match(stderr, /vm move 'mail\{1\}' --to hv1$/m);
     await follow(stderr);
     assert.equal(await start('hv1', 'mail{1}'), '10.20.0.150');
   });
 
   it('the advice also works if the address is in another network, or in another VRF than the default', async (t) => {
-    const { run, hook, follow, start } = await makeSite(t);
+    const { run, refusal, follow, start } = await makeSite(t);
     await run('allocate mail1 --ip 10.30.0.150');
     await run('network add 10.40.0.0/24 --name blue --vrf blue --gateway first');
     await run('allocate mail2 --network blue --ip 10.40.0.150');
     await start('hv2', 'mail2');
 
-    await follow((await hook('hv1', 'start mail1')).stderr);
+    await follow(await refusal('hv1', 'mail1'));
     assert.equal(await start('hv1', 'mail1', { IPPOOL_VM_NETWORK: 'storage,default' }), '10.30.0.150');
 
-    await follow((await hook('hv1', 'start mail2', { IPPOOL_VM_NETWORK: 'blue' })).stderr);
+    await follow(await refusal('hv1', 'mail2', 'blue'));
     assert.equal(await start('hv1', 'mail2', { IPPOOL_VM_NETWORK: 'blue' }), '10.40.0.150');
     assert.equal(await start('hv2', 'mail2'), '10.20.0.2');
   });
 
   it('the advice works for a VM in the default VRF whose ID is also used in another VRF', async (t) => {
-    const { run, hook, follow, start } = await makeSite(t);
+    const { run, hook, refusal, follow, start } = await makeSite(t);
     await run('network add 10.20.0.0/24 --name blue --vrf blue --gateway first');
     await run('allocate mail --network default --ip 10.20.0.150');
     await run('allocate mail --network blue --ip 10.20.0.150 --host hv3');
 
-    await follow((await hook('hv1', 'start mail')).stderr);
+    await follow(await refusal('hv1', 'mail'));
     assert.equal(await start('hv1', 'mail'), '10.20.0.150');
 
     await follow((await hook('hv2', 'start mail')).stderr);
@@ -94,26 +98,26 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
   });
 
   it('the advice does not reveal a VRF that the token cannot see', async (t) => {
-    const { run, hook, addToken } = await makeSite(t);
+    const { run, refusal, addToken } = await makeSite(t);
     await addToken('hv3', 'allocator --own --network default');
     await run('allocate mail --ip 10.20.0.150');
-    const { stderr } = await hook('hv3', 'start mail');
+    const stderr = await refusal('hv3', 'mail');
     assert.match(stderr, /vm move mail --to hv3$/m);
 
     await run('network add 10.40.0.0/24 --name blue --vrf blue --gateway first');
     await run('allocate mail --network blue');
-    assert.equal((await hook('hv3', 'start mail')).stderr, stderr);
+    assert.equal(await refusal('hv3', 'mail'), stderr);
   });
 
   it("the advice leads to the addresses of a VM that is also in a tenant's network", async (t) => {
-    const { run, hook, follow, start } = await makeSite(t);
+    const { run, hook, refusal, follow, start } = await makeSite(t);
     const storage = { IPPOOL_VM_NETWORK: 'storage' };
     await run('tenant set acme --network storage');
     await run('allocate mail --ip 10.20.0.150');
     await run('allocate mail --network storage --ip 10.30.0.150');
 
-    await follow((await hook('hv1', 'start mail')).stderr);
-    await follow((await hook('hv1', 'start mail', storage)).stderr);
+    await follow(await refusal('hv1', 'mail'));
+    await follow(await refusal('hv1', 'mail', 'storage'));
     assert.equal(await start('hv1', 'mail'), '10.20.0.150');
     assert.equal(await start('hv1', 'mail', storage), '10.30.0.150');
 
@@ -166,10 +170,9 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal(await start('hv1', 'mail1'), first);
   });
 
-  it('a stopped VM keeps its address on another host after the advised move, which does not name its host', async (t) => {
+  it('a VM whose stop is not reported keeps its address on another host after the advised move, which does not name its host', async (t) => {
     const { attempt, hook, follow, start } = await makeSite(t);
     const ip = await start('hv1', 'web1');
-    await hook('hv1', 'stop web1');
 
     const { stderr } = await hook('hv2', 'start web1');
     assert.match(stderr, /stop the VM there.* --force$/m);
@@ -181,6 +184,41 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal(await start('hv2', 'web1'), ip);
     assert.notEqual(await start('hv1', 'web2'), ip);
     assert.equal((await hook('hv1', 'start web1')).code, 1);
+  });
+
+  it('a VM that has no host, or that its host has stopped, starts anywhere, and then runs only there', async (t) => {
+    const { run, hook, start } = await makeSite(t);
+    const storage = { IPPOOL_VM_NETWORK: 'storage', IPPOOL_NIC: 'eth1' };
+    await run('allocate mail --ip 10.20.0.150');
+    assert.equal(await start('hv1', 'mail'), '10.20.0.150');
+    assert.equal((await hook('hv2', 'start mail')).code, 1);
+
+    await run('allocate mail --nic eth1 --ip 10.30.0.150');
+    await hook('hv1', 'stop mail');
+    assert.deepEqual([await start('hv2', 'mail'), await start('hv2', 'mail', storage)], ['10.20.0.150', '10.30.0.150']);
+    assert.equal((await hook('hv1', 'start mail', { IPPOOL_TAKE_OVER: '1' })).code, 1);
+  });
+
+  it('a stopped VM stays out of the reach of a token for other networks', async (t) => {
+    const { run, hook, addToken, start } = await makeSite(t);
+    await addToken('hv3', 'allocator --own --network storage');
+    const ip = await start('hv1', 'web');
+    await hook('hv1', 'stop web');
+
+    await start('hv3', 'web', { IPPOOL_VM_NETWORK: 'storage' });
+    assert.equal(JSON.parse(await run(`show ${ip} --json`)).host, 'hv1');
+  });
+
+  it('a marker stays until a token that sees its network sends it', async (t) => {
+    const { run, hook, addToken, start, secretOf } = await makeSite(t);
+    await addToken('dmz', 'allocator --network storage');
+    await start('hv1', 'web');
+    await hook('hv1', 'destroy web', { IPPOOL_TOKEN: 'x'.repeat(32) });
+
+    await start('hv1', 'db', { IPPOOL_TOKEN: secretOf('dmz'), IPPOOL_VM_NETWORK: 'storage' });
+    assert.match(await run('list'), /web/);
+    await start('hv1', 'mail');
+    assert.doesNotMatch(await run('list'), /web/);
   });
 
   it("both remedies work for a token whose name is not the host's", async (t) => {

@@ -108,11 +108,9 @@ describe('config/vm-hook.sh as a hook of libvirt', { skip: missingTools({ curl: 
   it('while the server is down, the wrapper retries for three minutes only before a start', async () => {
     const down = 'exit 7';
     assert.deepEqual(await callWrapper('prepare', down), { code: 1, seconds: 180, longestPause: 5 });
-    for (const operation of ['migrate', 'release']) {
-      assert.deepEqual(await callWrapper(operation, down), { code: 1, seconds: 15, longestPause: 5 });
-    }
+    assert.deepEqual(await callWrapper('release', down), { code: 1, seconds: 15, longestPause: 5 });
     // libvirt kills a running domain if `reconnect` fails.
-    for (const operation of ['start', 'started', 'stopped', 'restore', 'reconnect', 'attach']) {
+    for (const operation of ['start', 'started', 'stopped', 'reconnect', 'attach']) {
       assert.deepEqual(await callWrapper(operation, down), { code: 0, seconds: 0, longestPause: 0 });
     }
   });

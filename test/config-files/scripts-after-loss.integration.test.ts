@@ -336,6 +336,6 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     await run('touch /var/lib/cni /var/lib/ippool-vm-run');
     assert.equal(await cni('ADD', 'hv1', 'container'), ip(2));
     assert.equal(await boot('hv1', 'guest'), ip(3));
-    assert.match(await run('cat guest.log'), /warning: cannot create the folder \/var\/lib\/ippool-vm-run\/hv1\//);
+    assert.match(await run('cat guest.log'), /warning: cannot create the folder \/var\/lib\/ippool-vm-run, /);
   });
 });

@@ -146,8 +146,7 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
   it('the advised release frees nothing once the address is back with its guest', async (t) => {
     const site = await disputeAddress(t, 'a');
     const [, advised] = /run ippool release (\S+),/.exec((await site.attempt('hv1 start a')).stderr);
-    // libvirt releases after a refused start.
-    await site.hook('hv1 stop a', 'hv1 start a');
+    await site.hook('hv1 destroy a', 'hv1 start a');
 
     const { code } = await runCli(['release', advised], { env: { IPPOOL_SERVER: site.service.url } });
     assert.deepEqual([code, await site.pool()], [1, ['10.0.1.2 b hv1', '10.0.1.3 a hv1']]);
@@ -168,15 +167,12 @@ describe('config/vm-hook.sh and the answer to its offer', { skip: missingTools({
     site.service.pass(60_000);
     await site.service.client.ip.allocate({ vm_id: UUID, host: 'hv2' });
 
-    for (const operation of ['migrate', 'prepare']) {
-      const { code, stderr } = await site.attempt(
-        `hv1 web ${operation} begin -`,
-        {},
-        `<domain><uuid>${UUID}</uuid></domain>`,
-      );
-      assert.equal(code, 0, stderr);
-      assert.match(stderr, /lists VM b with 10\.0\.1\.2/);
-    }
+    const call = (operation: string) =>
+      site.attempt(`hv1 web ${operation} begin -`, {}, `<domain><uuid>${UUID}</uuid></domain>`);
+    await call('migrate');
+    const { code, stderr } = await call('prepare');
+    assert.equal(code, 0, stderr);
+    assert.match(stderr, /lists VM b with 10\.0\.1\.2/);
   });
 
   it('a migration, and a start in another release mode, only warn of that address', async (t) => {

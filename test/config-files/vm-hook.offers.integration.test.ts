@@ -117,7 +117,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
 
     for (const status of [413, 504]) {
       site.handlers.start = (response, request) =>
-        Number(request.headers['content-length']) > 1200
+        Number(request.headers['content-length']) > 800
           ? response.writeHead(status).end()
           : site.forward(request, response);
       const { stdout, stderr } = await site.attempt('start web', { IPPOOL_SECONDS: '1' });

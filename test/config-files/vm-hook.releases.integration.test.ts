@@ -56,20 +56,27 @@ describe('the releases of config/vm-hook.sh', { skip: missingTools({ curl: 'curl
     assert.deepEqual([await site.pool(), site.names()], [[], []]);
   });
 
-  it('a marker comes with the note, and one that must stay holds up no other', async (t) => {
+  it('the markers come with the note, and one that must stay holds up no other', async (t) => {
     const site = await failRelease(t);
     const [note] = site.files('/note');
     fs.writeFileSync(join(dirname(note), 'moved,172.16.0.9,1.json.pending'), '');
     const notes = [];
     const [kept] = fs.readFileSync(note, 'utf8').split('\n');
     site.handlers.release = (response, request) => {
-      notes.push(new URL(request.url, site.url).searchParams.get('note')?.split('\n')[0]);
-      if (request.url.includes('moved')) response.writeHead(200).end('ippool more\n');
-      else site.forward(request, response);
+      const query = new URL(request.url, site.url).searchParams;
+      notes.push(query.get('note'));
+      const done = query
+        .get('pending')
+        .split('/')
+        .filter((marker) => !marker.startsWith('moved'));
+      response.writeHead(200).end(`ippool more\ndelete ${done.join()}\n`);
     };
 
-    await site.hook('offer');
-    assert.deepEqual([notes, await site.pool(), site.names()], [[kept, kept], [], ['moved,172.16.0.9,1.pending']]);
+    await site.attempt('offer');
+    assert.deepEqual(
+      [notes, site.names().filter((name) => name.endsWith('.pending'))],
+      [[kept], ['moved,172.16.0.9,1.pending']],
+    );
   });
 
   it('a release that fails removes the file of 1.2.0 too', async (t) => {

@@ -54,6 +54,7 @@ export interface AppOptions extends Omit<NetworkSpec, 'cidr'> {
   readonly tokens?: TokenTable;
   readonly plans?: PlanTable;
   readonly random?: () => number;
+  readonly stalls?: HttpOptions['stalls'];
   /** Milliseconds. By default only the store limits how long a change takes. */
   readonly timeoutMs?: number;
   /** How much of the heap is in use, 0 to 1. By default it is not watched. */
@@ -153,6 +154,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     localDhcp,
     siteDns,
     installation = new InstallationState(),
+    stalls,
     providerAccess,
     webhookAllow = [],
     consoleFiles,
@@ -253,6 +255,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     log: logger,
     logRequests,
     revisions,
+    stalls,
     identify: identify ?? byToken({ tokens, now }),
     limits,
     templates,

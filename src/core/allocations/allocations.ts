@@ -29,7 +29,7 @@ import { type Affected, affectedByAll, type Decision, type Earmark } from '../en
 import { type Precondition, required } from '../engine/commit/precondition.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { Visibility } from '../engine/scope/visibility.ts';
-import { lockKeysOfVms, withVmHost } from '../engine/scope/vm-host.ts';
+import { withVmHost } from '../engine/scope/vm-host.ts';
 import { AllocationCounters } from './counters.ts';
 import type { Forwarding } from './forwarding.ts';
 import { decideAmong } from './network-picker.ts';
@@ -90,11 +90,7 @@ export class Allocations {
   async allocate(scope: Scope, request: RequestedAllocation): Promise<AllocationResult> {
     const affected = () => {
       const part = partOf(this.#forwarding, scope, request, 0);
-      return {
-        networks: [part.network],
-        owners: [...lockKeysOfPart(part), ...lockKeysOfVms(this.#core, [part.request])],
-        part,
-      };
+      return { networks: [part.network], owners: lockKeysOfPart(part), part };
     };
 
     try {
@@ -151,7 +147,7 @@ export class Allocations {
       const all = requestPartsOf(this.#forwarding, scope, requests, field);
       const parts = [...new Set(all)];
       const locked = parts.flatMap((part) => (part.others ? [part, ...part.others] : part));
-      const owners = [...lockKeysOf(locked), ...lockKeysOfVms(this.#core, requests)];
+      const owners = lockKeysOf(locked);
       return { networks: [...new Set(locked.map(({ network }) => network))], owners, parts, all };
     };
 

@@ -48,6 +48,8 @@ export interface RequestedAllocation extends AllocationSpec, NetworkReference {
   readonly takesOver?: boolean | undefined;
   /** Set if the reported host starts the VM. `unmarked` does not record that. */
   readonly start?: 'marked' | 'unmarked' | undefined;
+  /** Whether the generic hook asks, and may later release a new allocation by itself. */
+  readonly isOfHook?: boolean | undefined;
   readonly wishes?: Wishes | undefined;
   /** Leaves the owner's allocation exactly as it is, if there is one. */
   readonly keepsExisting?: boolean | undefined;

@@ -8,8 +8,9 @@ import type { CoreState } from '../engine/state.ts';
 import { realmOf } from '../engine/scope/caller-realm.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { addressesWithId } from '../engine/scope/vm-identity.ts';
+import { markOf, type MarksChange } from '../own-labels.ts';
 import type { Attributes } from '../pool/allocation/attributes.ts';
-import { isOnHost } from '../pool/decide/host.ts';
+import { hostChange, isOnHost } from '../pool/decide/host.ts';
 import type { RequestedAllocation, RequestPart } from './request-types.ts';
 
 /**
@@ -18,7 +19,8 @@ import type { RequestedAllocation, RequestPart } from './request-types.ts';
  * @param at the time of the request, in milliseconds since 1970
  * @throws PoolError `host_mismatch`
  */
-export function admitStart(core: CoreState, part: RequestPart, at: number): RequestPart {
+export function admitStart(core: CoreState, requested: RequestPart, at: number): RequestPart {
+  const part = withHookMarks(requested);
   const { network, request, scope } = part;
   const { owner, report, takesOver, start } = request;
   if (takesOver !== false && start === undefined) return part;
@@ -38,6 +40,29 @@ export function admitStart(core: CoreState, part: RequestPart, at: number): Requ
   if (start === 'unmarked') return part;
   const running_since = !isElsewhere && isMarked(core, scope, stored) ? stored.running_since : at;
   return { ...part, request: { ...request, attributes: { ...request.attributes, running_since } } };
+}
+
+/** Marks an address that the hook chooses, until a user asks for it by name. A start on the VM's own host ends its stop. */
+function withHookMarks(part: RequestPart): RequestPart {
+  const { network, request } = part;
+  const { attributes, isOfHook, start, ip, report } = request;
+  if (start === 'unmarked' || (start ?? ip) === undefined) return part;
+
+  const stored = network.byOwner(request.owner)?.attributes;
+  let marks: MarksChange;
+  if (!stored) {
+    if (!isOfHook) return part;
+    marks = { addedByHook: true };
+  } else if (start === undefined) {
+    if (!markOf(stored.meta, 'addedByHook')) return part;
+    marks = { addedByHook: null };
+  } else {
+    if (!markOf(stored.meta, 'isStopped') || hostChange(stored, report).host === undefined) return part;
+    marks = { isStopped: null };
+  }
+
+  const meta = { ...attributes.meta, marks: { ...attributes.meta?.marks, ...marks } };
+  return { ...part, request: { ...request, attributes: { ...attributes, meta } } };
 }
 
 /** A VM that has an address must start even if the disk is full. It then does so without the mark. */

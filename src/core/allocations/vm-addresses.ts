@@ -2,18 +2,14 @@ import { PoolError } from '../../base/errors.ts';
 import { MINUTE_MS } from '../../base/time-units.ts';
 import { decideHostRelease, isOnHost } from '../pool/decide/host.ts';
 import type { Origin, PoolEvent } from '../pool/events/events.ts';
-import type { Earmark } from '../engine/commit/decision.ts';
-import type { Allocation } from '../pool/allocation/allocation.ts';
+import { affectedByAll, type Earmark } from '../engine/commit/decision.ts';
 import { requireLifetime } from '../pool/allocation/lifetime.ts';
-import { declaredPosition } from '../pool/allocation/declaration.ts';
 import { DEFAULT_NETWORK_ID, type Network } from '../pool/network/network.ts';
-import { allocationsOfVm } from '../pool/owner/declared-owner.ts';
 import { outlivesDomain } from '../pool/owner/link.ts';
-import { isFirstNicName } from '../pool/owner/nic-name.ts';
 import { isSameVm } from '../pool/owner/normalize.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 import { notFoundError, type ReleaseConditions } from './allocations.ts';
-import { ownerLockKey } from '../engine/commit/inflight.ts';
+import { vmLockKey } from '../engine/commit/inflight.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { addressesWithId, hostedAddressesOf, type OneVm, placeOfVm, vmsAmong } from '../engine/scope/vm-identity.ts';
@@ -26,8 +22,6 @@ interface VmRelease extends ReleaseConditions {
   readonly vrf?: string | undefined;
   /** Leaves the VM's other allocations alone. */
   readonly only?: (located: LocatedAllocation) => boolean;
-  /** Whether the VM has only stopped. The addresses that a user has declared then stay, but a migration still ends for them. */
-  readonly isStop?: boolean | undefined;
   /** Whether `ip` and `lifetime` select the addresses to release. Otherwise, they are conditions for releasing the whole VM. */
   readonly isSelective?: boolean | undefined;
 }
@@ -146,14 +140,8 @@ export class VmAddresses {
     const prefersHome = isSelective === true || new Set(all.map(({ network }) => realms.tenantOf(network))).size < 2;
     const vm = chooseVm(realms, all, { vmId, ip, host, home: prefersHome ? home : undefined });
 
-    const networks = vm.map(({ network }) => network);
-    const owners = vm.map(({ network, allocation }) => ownerLockKey(network, allocation));
-    if (home) {
-      // Lock this owner even if it has no allocation yet, so that the release waits for an allocation that is still in flight.
-      networks.push(home);
-      owners.push(ownerLockKey(home, { vm_id: vmId, nic: '' }));
-    }
-    return { networks: [...new Set(networks)], owners: owners.filter((key) => key !== undefined), vm, home };
+    const { networks, owners } = affectedByAll(vm);
+    return { networks, owners: [...owners, vmLockKey(vmId)], vm, home };
   }
 
   #decide(
@@ -162,7 +150,7 @@ export class VmAddresses {
     vm: readonly LocatedAllocation[],
     origin: Origin,
   ): { events: PoolEvent[]; result: Outcome } {
-    const { host, isStop, isSelective } = release;
+    const { host, isSelective } = release;
     const releases = matchingOf(vm, release).map((located) => ({
       located,
       ...decideHostRelease(located.network, located.allocation, host, origin),
@@ -173,9 +161,8 @@ export class VmAddresses {
       return { events: refused.flatMap(({ events }) => events), result: { freed: [], refusal: refused[0]?.refusal } };
     }
 
-    const granted = releases.filter(({ located }) => !isStop || !outlastsStop(this.#core, located));
-    const freed = granted.map(({ located }) => located);
-    const events = granted.flatMap((each) => each.events);
+    const freed = releases.map(({ located }) => located);
+    const events = releases.flatMap((each) => each.events);
     if (isSelective && freed.length < vm.length) events.push(...this.#decideTwins(scope, freed, origin));
     return { events, result: { freed } };
   }
@@ -258,25 +245,6 @@ function matchingOf(vm: readonly LocatedAllocation[], release: VmRelease): reado
 
   for (const { allocation } of matching) requireLifetime(allocation, lifetime);
   return matching;
-}
-
-/**
- * A stop spares what a user has declared. It also spares the unnamed NIC beside a declared one, because the next start would otherwise take
- * the declared NIC for the unnamed one, and two NICs would have one address. A start may choose among several networks, so a later NIC such
- * as `eth1` counts in any network of the VM.
- */
-export function outlastsStop({ pool, realms }: Core, { network, allocation }: LocatedAllocation): boolean {
-  if (allocation.nic !== '') return isDeclared(allocation);
-  if (allocationsOfVm(network, allocation.vm_id).some(isDeclared)) return true;
-
-  const vm = vmsAmong(realms, pool.ofVm(allocation.vm_id)).find((addresses) =>
-    addresses.some((each) => each.network === network && each.allocation.offset === allocation.offset),
-  );
-  return vm?.some((each) => isDeclared(each.allocation) && !isFirstNicName(each.allocation.nic)) ?? false;
-}
-
-function isDeclared({ attributes }: Allocation): boolean {
-  return declaredPosition(attributes) !== undefined;
 }
 
 function vmNotFound(vm_id: string, home: Network | undefined): PoolError {

@@ -11,6 +11,8 @@ import type { Scope } from '../engine/scope/scope.ts';
 import { markOf } from '../own-labels.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Network } from '../pool/network/network.ts';
+import { cannotWakeError, withFormerAddresses } from './saved-guests.ts';
+import { takeStoppedVm } from './stopped-vms.ts';
 
 /** The maximum length of a label's value. */
 const MAX_MARK_LENGTH = 255;
@@ -25,8 +27,36 @@ export class HookAllocations {
     this.#allocations = allocations;
   }
 
-  /** Allocates for all requests, or for none. @throws PoolError as {@link Allocations.allocateAll}, and names the networks that are full */
+  /**
+   * Allocates for all requests, or for none.
+   *
+   * @throws PoolError as {@link Allocations.allocateAll}, and names the networks that are full
+   */
   async allocate(scope: Scope, requests: readonly RequestedAllocation[]): Promise<AllocationResult[]> {
+    try {
+      return await this.#allocate(scope, requests);
+    } catch (error) {
+      const [{ owner, report, isOfHook } = {}] = requests;
+      const isOwnStart = isOfHook && owner && report && report.host === scope.host;
+      if (!isOwnStart || !(error instanceof PoolError) || error.code !== 'host_mismatch') throw error;
+
+      const networks = requests.flatMap((request) => this.#allocations.destinationsOf(scope, request));
+      if (!(await takeStoppedVm(this.#core, scope, owner.vm_id, report, networks))) throw error;
+      return this.#allocate(scope, requests);
+    }
+  }
+
+  /** As {@link allocate}, for a guest that wakes from a saved state. */
+  async wake(scope: Scope, requests: readonly RequestedAllocation[]): Promise<AllocationResult[]> {
+    const networksOf = (request: RequestedAllocation) => this.#allocations.destinationsOf(scope, request);
+    try {
+      return await this.allocate(scope, await withFormerAddresses(this.#core, scope, requests, networksOf));
+    } catch (error) {
+      throw error instanceof PoolError && error.code.startsWith('address_') ? cannotWakeError(error) : error;
+    }
+  }
+
+  async #allocate(scope: Scope, requests: readonly RequestedAllocation[]): Promise<AllocationResult[]> {
     let results: AllocationResult[];
     try {
       results = await evenIfFull(requests, (each) => this.#allocations.allocateAll(scope, each, 'IPPOOL_VM_NETWORK'));

@@ -14,15 +14,20 @@ export interface SavedEntry {
 export interface HookCall {
   readonly host: string;
   readonly program: 'hook' | 'vm-run' | 'cni';
-  /** How much of its files the hook has sent. It sends `none` as a last resort, when the server could not take them. */
+  /** Whose contents the hook has sent: with `names`, only those that were asked for. `none` has no names either, and is a last resort. */
   readonly files: 'names' | 'all' | 'none';
   /** The names of the responses and of the markers. */
   readonly names: readonly string[];
-  /** Reads a file, if `files` is `all`. A damaged one has no entries. */
+  isSent(name: string): boolean;
+  /** Reads a file that was sent. A damaged one has no entries. */
   entriesOf(name: string): readonly SavedEntry[];
   readonly note: string | undefined;
   /** The kernel's boot ID. Empty if the host has none. */
   readonly bootId: string;
+  /** A hash of the ID of the CNI plugin's machine. */
+  readonly machine?: string | undefined;
+  /** Whether the VM is a domain of libvirt. */
+  readonly isDomain: boolean;
   /** Whether stopping a VM releases its addresses. */
   readonly releasesOnStop: boolean;
   /** The path of the folder. */
@@ -41,14 +46,16 @@ export interface FileToSave {
 
 /** The hook saves before it deletes, and does both even after a refusal. */
 export interface HookOrders {
-  /** Whether the hook must repeat its request with the contents of its files. */
-  readonly needsContents?: boolean;
+  /** Set if the hook must repeat its request with the contents of these files. */
+  readonly wanted?: readonly string[];
   /** Whether the hook must keep its markers, and send them again with a later call. */
   readonly isDeferred?: boolean;
   /** Whether the pool has looked at all saved addresses. */
   readonly isOffered?: boolean;
   readonly saves?: readonly FileToSave[];
   readonly deletes?: readonly string[];
+  /** The VMs that are recorded for another host. The hook deletes their files, unless they run on its own. */
+  readonly elsewhere?: readonly string[];
   readonly note?: string | undefined;
   readonly warnings?: readonly string[];
   /** Lines for the standard output. */
@@ -59,4 +66,6 @@ export interface HookOrders {
   readonly refusal?: PoolError | undefined;
   /** Whether the VM's addresses have been released or have left this host, so that all its files can go. */
   readonly isReleased?: boolean;
+  /** Whether the VM stays with its former host until the hook confirms that it has started. */
+  readonly isArriving?: boolean;
 }

@@ -1,4 +1,5 @@
 // The files that a hook has named in one request, and the changes that the answer will order.
+import { PoolError } from '../../base/errors.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { FileToSave, HookCall, SavedEntry } from './call.ts';
 import { parseFileName, PENDING, type SavedAddress, shortBoot, vmOfFile } from './file-name.ts';
@@ -6,6 +7,10 @@ import { parseFileName, PENDING, type SavedAddress, shortBoot, vmOfFile } from '
 /** The cost of looking at one name, and of reading one file; see {@link TimeSlicer.isDue}. */
 export const NAME_COST = 20;
 export const CONTENT_COST = 100;
+
+/** The most files that a call may name, in all and for one VM. They bound the memory and the time of a call. */
+export const MAX_FILES = 50_000;
+const MAX_FILES_OF_VM = 1000;
 
 export interface SavedFile {
   readonly name: string;
@@ -21,6 +26,8 @@ export class HookFolder {
   readonly boot: string;
   /** The VMs whose release is pending. */
   readonly ending = new Set<string>();
+  /** The VMs that are recorded for another host. */
+  readonly elsewhere = new Set<string>();
   readonly #byVm = new Map<string, Map<string, SavedFile>>();
   readonly #entries = new Map<string, readonly SavedEntry[]>();
   readonly #saves = new Map<string, FileToSave>();
@@ -31,11 +38,14 @@ export class HookFolder {
     this.boot = shortBoot(call.bootId);
   }
 
+  /** @throws PoolError `payload_too_large` */
   static async of(call: HookCall): Promise<HookFolder> {
     const folder = new HookFolder(call);
     const read = (name: string): void => {
       if (name.endsWith(PENDING)) folder.ending.add(vmOfFile(name));
-      else if (name.endsWith('.json')) folder.#add(name);
+      if (name.endsWith('.json') && folder.#add(name) > MAX_FILES_OF_VM) {
+        throw tooManyFiles(call.folder, `${MAX_FILES_OF_VM} responses for ${vmOfFile(name)}`);
+      }
     };
     await new TimeSlicer().each(call.names, read, NAME_COST);
     return folder;
@@ -61,8 +71,13 @@ export class HookFolder {
     return Math.max(this.#saves.size, this.#deletes.size);
   }
 
-  get changes(): { saves: FileToSave[]; deletes: string[] } {
-    return { saves: [...this.#saves.values()], deletes: [...this.#deletes] };
+  get changes(): { saves: FileToSave[]; deletes: string[]; elsewhere: string[] } {
+    return { saves: [...this.#saves.values()], deletes: [...this.#deletes], elsewhere: [...this.elsewhere] };
+  }
+
+  /** Whether a copy would leave the folder well below the limits. @param vmId folded */
+  hasRoomFor(vmId: string): boolean {
+    return this.call.names.length < MAX_FILES / 2 && (this.#byVm.get(vmId)?.size ?? 0) < MAX_FILES_OF_VM / 2;
   }
 
   save(file: FileToSave, entries?: readonly SavedEntry[]): void {
@@ -78,11 +93,17 @@ export class HookFolder {
     this.#deletes.add(name);
   }
 
-  #add(name: string): void {
+  /** Returns how many files the VM has. */
+  #add(name: string): number {
     const vmId = vmOfFile(name);
     const address = parseFileName(name);
     const isOutdated = this.boot !== '' && (address?.boot ?? this.boot) !== this.boot;
     const files = this.#byVm.getOrInsertComputed(vmId, () => new Map());
-    files.set(name, { name, vmId, address, isOutdated });
+    return files.set(name, { name, vmId, address, isOutdated }).size;
   }
+}
+
+/** @param limit such as `50000 files` */
+export function tooManyFiles(folder: string, limit: string): PoolError {
+  return new PoolError('payload_too_large', `${folder} has more than ${limit}: delete those that no VM needs`);
 }

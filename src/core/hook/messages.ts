@@ -68,6 +68,10 @@ export function deferredText(vmId: string): string {
   return `${vmId} keeps its addresses until the other hosts have reported, because ippool has lost data, and the VM may have moved to one of them. Its release must be repeated then`;
 }
 
+export function unknownOriginText(vmId: string): string {
+  return `${vmId} keeps its addresses until this host's next call shows whether the hook has chosen them: upgrade vm-hook.sh here`;
+}
+
 export function hasLeftText(vmId: string, host: string): string {
   return (
     `Nothing was released: ippool has lost data, and ${host} has started ${vmId} too, so its addresses are now recorded there. ` +

@@ -9,25 +9,27 @@ import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { HostWait } from '../host-lists/host-wait.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
-import { isOnHost } from '../pool/decide/host.ts';
 import type { RosterDispute } from '../roster/events.ts';
 import { MovedGuests } from '../host-lists/moved-guests.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
-import { recordOf } from './records.ts';
+import { isElsewhere, recordOf } from './records.ts';
 
 /** Where the guest of a host's record is. */
 type Whereabouts = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
 
-/** Returns the addresses with which a folder's host has started VMs that are recorded for another host. */
-export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Promise<RosterDispute[]> {
-  const strays: RosterDispute[] = [];
-  const check = ({ address, isOutdated }: SavedFile): void => {
-    const record = address && !address.isCopy && !isOutdated && recordOf(core, scope, address);
-    if (!record) return;
+interface Stray {
+  readonly file: SavedFile;
+  readonly dispute: RosterDispute;
+}
 
-    const { vm_id, attributes } = record.allocation;
-    const isElsewhere = attributes.host !== undefined && !isOnHost(attributes, folder.call.host);
-    if (isElsewhere && !attributes.floating) strays.push({ network: record.network.id, ip: address.ip, vm_id });
+/** Returns the addresses with which a folder's host has started VMs that are recorded for another host. */
+export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Promise<Stray[]> {
+  const strays: Stray[] = [];
+  const check = (file: SavedFile): void => {
+    const { address, isOutdated } = file;
+    const record = address && !address.isCopy && !isOutdated && recordOf(core, scope, address);
+    if (!record || !isElsewhere(record, folder.call.host)) return;
+    strays.push({ file, dispute: { network: record.network.id, ip: address.ip, vm_id: record.allocation.vm_id } });
   };
   await new TimeSlicer().each(folder.files, check, NAME_COST);
   return strays;

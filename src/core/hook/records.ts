@@ -2,7 +2,10 @@
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import { recordFor } from '../host-lists/facts.ts';
+import { markOf } from '../own-labels.ts';
+import { declaredPosition } from '../pool/allocation/declaration.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
+import { isOnHost } from '../pool/decide/host.ts';
 import { type SavedAddress, shortVrf } from './file-name.ts';
 
 /**
@@ -25,9 +28,26 @@ export function recordsInAnyVrf(
   });
 }
 
+/** Whether the hook has chosen an address, and no user has declared it since. */
+export function isHooksOwn({ allocation: { attributes } }: LocatedAllocation): boolean {
+  return markOf(attributes.meta, 'addedByHook') === true && declaredPosition(attributes) === undefined;
+}
+
+/** Whether a fixed address is recorded for another host. */
+export function isElsewhere({ allocation: { attributes } }: LocatedAllocation, host: string): boolean {
+  return attributes.host !== undefined && !isOnHost(attributes, host) && !attributes.floating;
+}
+
 export function addressOf(vmId: string, { network, allocation }: LocatedAllocation): SavedAddress {
   const ip = network.ipAt(allocation.offset);
   return { vmId, ip, allocatedAt: allocation.allocated_at, vrf: shortVrf(network.vrf) };
+}
+
+/** Whether a record is the very allocation that was saved. A new VM with the same ID may have the same address. */
+export function isSaved(address: SavedAddress, record: LocatedAllocation): boolean {
+  return (
+    isSameAddress(address, addressOf(address.vmId, record)) && record.allocation.allocated_at === address.allocatedAt
+  );
 }
 
 export function isSameAddress(a: SavedAddress | undefined, b: SavedAddress): boolean {

@@ -2,10 +2,10 @@
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
-import { outlastsStop } from '../allocations/vm-addresses.ts';
 import type { Core } from '../engine/core.ts';
 import type { Scope } from '../engine/scope/scope.ts';
 import type { OfferAnswer } from '../host-lists/offer.ts';
+import { markOf } from '../own-labels.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { isOnHost } from '../pool/decide/host.ts';
 import { guestIdOf } from '../pool/owner/link.ts';
@@ -13,7 +13,7 @@ import type { SavedEntry } from './call.ts';
 import { isSuperseded } from './doubts.ts';
 import { fileNameOf, type SavedAddress, shortVrf } from './file-name.ts';
 import { CONTENT_COST, type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
-import { addressOf, isSameAddress, recordOf, recordsInAnyVrf } from './records.ts';
+import { addressOf, isElsewhere, isHooksOwn, isSameAddress, recordOf, recordsInAnyVrf } from './records.ts';
 
 /** An ID that can begin the name of a file. An import may have recorded others. */
 const PLAIN_ID = /^[\w+~{}][\w.:@+~{}-]{0,127}$/;
@@ -41,7 +41,7 @@ export class FolderUpkeep {
     const replaced = new Set<string>();
     for (const file of folder.filesOf(vmId)) {
       const entries = folder.entriesOf(file);
-      const isDamaged = folder.call.files === 'all' && entries.length === 0 && !file.address;
+      const isDamaged = folder.call.isSent(file.name) && entries.length === 0 && !file.address;
       const isReplaced = results.some(
         (result) =>
           isSameAddress(file.address, addressOf(vmId, result)) ||
@@ -115,9 +115,9 @@ export class FolderUpkeep {
 
   /**
    * Rewrites the files that are damaged, or whose allocation has another time by now. Deletes a file of an earlier boot once its allocation
-   * has ended or left this host.
+   * has ended or left this host, and notes the VMs that have left.
    */
-  async renew(checksContents: boolean): Promise<void> {
+  async renew(): Promise<void> {
     const folder = this.#folder;
     const renew = (file: SavedFile): void => {
       const { address, isOutdated } = file;
@@ -139,13 +139,16 @@ export class FolderUpkeep {
         return;
       }
 
+      const hasLeft = record !== undefined && isElsewhere(record, folder.call.host);
+      if (hasLeft && folder.elsewhere.size < this.#maxChanges) folder.elsewhere.add(file.vmId);
+
       // A pending release names its allocation by the time in the file's name.
-      const isDamaged = checksContents && folder.entriesOf(file).length === 0;
+      const isDamaged = folder.call.isSent(file.name) && folder.entriesOf(file).length === 0;
       if (!isLocal || record.allocation.attributes.floating || (isSame && !isDamaged)) return;
       folder.delete(file);
       folder.save({ name: fileNameOf({ ...address, allocatedAt: record.allocation.allocated_at }), content: record });
     };
-    await new TimeSlicer().each(folder.files, renew, checksContents ? CONTENT_COST : NAME_COST);
+    await new TimeSlicer().each(folder.files, renew, folder.call.files === 'all' ? CONTENT_COST : NAME_COST);
   }
 
   /** Saves those of the host's allocations for which the folder has no file. If a file has the address for another VM, that file wins. */
@@ -162,7 +165,7 @@ export class FolderUpkeep {
       const vmId = foldVm(guestIdOf(record.allocation));
       const address = addressOf(vmId, record);
       const isCovered = saved.has(`${address.vrf} ${address.ip}`) || unread.has(vmId) || folder.ending.has(vmId);
-      if (isCovered || this.#isFull() || !PLAIN_ID.test(vmId)) return;
+      if (isCovered || this.#isFull() || !folder.hasRoomFor(vmId) || !PLAIN_ID.test(vmId)) return;
       folder.save({ name: fileNameOf({ ...address, boot: this.#bootOf(record), isCopy: true }), content: record });
     };
     await slicer.each(records, copy, NAME_COST);
@@ -170,8 +173,9 @@ export class FolderUpkeep {
 
   #bootOf(record: LocatedAllocation): string | undefined {
     const { call, boot } = this.#folder;
-    const endsAtStop = call.releasesOnStop && !outlastsStop(this.#core, record);
-    return endsAtStop || record.allocation.attributes.lifetime === 'run' ? boot : undefined;
+    const { lifetime, meta } = record.allocation.attributes;
+    const endsAtStop = call.releasesOnStop && isHooksOwn(record);
+    return endsAtStop || lifetime === 'run' || markOf(meta, 'addedByCni') ? boot : undefined;
   }
 
   #isFull(): boolean {

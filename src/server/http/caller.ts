@@ -19,6 +19,13 @@ export interface AccessRules {
   readonly stalls?: StallWatch | undefined;
 }
 
+const DROPPABLE: ReadonlySet<OperationId> = new Set([
+  'POST /api/v1/allocations',
+  'POST /api/v1/allocations/{id}/release',
+  'POST /api/v1/hook/start',
+  'POST /api/v1/ip/allocate',
+]);
+
 /** The access checks of one request, and the rule that a read sees every acknowledged write. Our routes and the mounted APIs share them. */
 export class Caller {
   /** The result of the last check that passed. */
@@ -35,7 +42,7 @@ export class Caller {
     this.#request = request;
     this.#requestId = requestId;
     this.#operation = operation;
-    this.#sender = mayRelease(operation) ? rules.stalls?.senderOn(request.socket) : undefined;
+    this.#sender = isDroppable(operation) ? rules.stalls?.senderOn(request.socket) : undefined;
   }
 
   /**
@@ -90,8 +97,9 @@ export class Caller {
   }
 }
 
-function mayRelease(operation: OperationId): boolean {
-  return operation.startsWith('DELETE ') || operation === 'POST /api/v1/allocations/{id}/release';
+/** Whether a request may free an address, or start a VM on a host. */
+function isDroppable(operation: OperationId): boolean {
+  return operation.startsWith('DELETE ') || DROPPABLE.has(operation);
 }
 
 function catchesUp(operation: OperationId): boolean {

@@ -32,6 +32,8 @@ export interface Nic {
 
 export interface Guest {
   readonly id: string;
+  /** The name of its libvirt domain, if that is not its ID. */
+  name?: string;
   readonly realm: Realm;
   host: string;
   isRunning: boolean;

@@ -3,16 +3,16 @@ import { describe, it } from 'node:test';
 import { missingTools } from '../../support/programs/tools.ts';
 import { sized } from '../../support/size.ts';
 import { SEED } from '../random.ts';
+import { DOMAIN_CASES, DomainRun } from './domain-run.ts';
 import { Run } from './run.ts';
 import { ADDITIONS, DELETIONS, REMOVALS, RENAMINGS } from './ways.ts';
 
 const OPTIONS = { skip: missingTools({ curl: 'curl' }), concurrency: 3 };
-const RUNS = Number(process.env.IPPOOL_RUNS ?? sized(10, 200));
+const runsOf = (quick: number) => Number(process.env.IPPOOL_RUNS ?? sized(quick, 200));
 const STEPS = 40;
 
 const by = (what: string, ways: object) => Object.keys(ways).map((way) => `${what} by ${way}`);
 
-/** What any 100 seeds must reach. */
 const CASES = [
   ...by('create', ADDITIONS),
   ...by('add IPv6', ADDITIONS),
@@ -37,28 +37,44 @@ const CASES = [
   'one ID in two tenants',
 ];
 
-describe('each guest keeps its own addresses, by whatever way it gets them, and a deleted one leaves none', () => {
-  const counts = new Map<string, number>();
-  const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
+/** @param cases what any 100 seeds must reach */
+function seeds(title: string, Kind: typeof Run | typeof DomainRun, runs: number, cases: readonly string[]) {
+  describe(title, () => {
+    const counts = new Map<string, number>();
+    const count = (name: string) => counts.set(name, (counts.get(name) ?? 0) + 1);
 
-  describe('seeds', OPTIONS, () => {
-    for (let seed = SEED; seed < SEED + RUNS; seed++) {
-      it(`IPPOOL_SEED=${seed} IPPOOL_RUNS=1`, async (t) => {
-        const run = new Run(seed, count);
-        await run.run(STEPS).catch((error) => {
-          t.diagnostic(run.site.steps.join('\n'));
-          throw error;
+    describe('seeds', OPTIONS, () => {
+      for (let seed = SEED; seed < SEED + runs; seed++) {
+        it(`IPPOOL_SEED=${seed} IPPOOL_RUNS=1`, async (t) => {
+          const run = new Kind(seed, count);
+          await run.run(STEPS).catch((error) => {
+            t.diagnostic(run.site.steps.join('\n'));
+            throw error;
+          });
         });
-      });
-    }
-  });
+      }
+    });
 
-  if (RUNS < 100) return;
-  it('the seeds take every step by every way', OPTIONS, (t) => {
-    t.diagnostic(JSON.stringify(Object.fromEntries([...counts].sort())));
-    assert.deepEqual(
-      CASES.filter((name) => !counts.has(name)),
-      [],
-    );
+    if (runs < 100) return;
+    it('the seeds take every step by every way', OPTIONS, (t) => {
+      t.diagnostic(JSON.stringify(Object.fromEntries([...counts].sort())));
+      assert.deepEqual(
+        cases.filter((name) => !counts.has(name)),
+        [],
+      );
+    });
   });
-});
+}
+
+seeds(
+  'each guest keeps its own addresses, by whatever way it gets them, and a deleted one leaves none',
+  Run,
+  runsOf(10),
+  CASES,
+);
+seeds(
+  'a domain of libvirt keeps its addresses while it runs, is saved, or is defined',
+  DomainRun,
+  runsOf(4),
+  DOMAIN_CASES,
+);

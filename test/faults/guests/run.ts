@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { Random } from '../random.ts';
 import { type Guest, hasUuid, ipsOf, networksOf, type Nic, type Realm, type Segment } from './guest.ts';
 import { HOSTS, ipsIn, Site } from './site.ts';
-import { ADDITIONS, callAsLibvirt, declare, DELETIONS, flags, hookSettings, REMOVALS, RENAMINGS } from './ways.ts';
+import { ADDITIONS, declare, DELETIONS, flags, hookSettings, REMOVALS, RENAMINGS, startAsLibvirt } from './ways.ts';
 
 /** So few that namesakes are common. */
 const IDS = ['web', '100'];
@@ -173,7 +173,7 @@ export class Run {
   async #boot(guest: Guest): Promise<void> {
     const isLibvirt = this.#usesLibvirt(guest);
     this.#begin(isLibvirt ? 'boot under libvirt' : 'boot', guest);
-    if (isLibvirt) await callAsLibvirt(this.site, guest, guest.host, 'prepare');
+    if (isLibvirt) await startAsLibvirt(this.site, guest, guest.host);
     else for (const nic of guest.nics) await this.#callForNic(guest, nic, guest.host, 'start');
     guest.isRunning = true;
   }
@@ -206,7 +206,7 @@ export class Run {
       const handover = { vm_id: guest.id, network, nic: nic.name, mac: nic.mac, host: target, migrating: true };
       await site.api(guest.host, 'POST /allocations', handover);
     }
-    if (this.#usesLibvirt(guest)) await callAsLibvirt(site, guest, target, 'migrate');
+    if (this.#usesLibvirt(guest)) await startAsLibvirt(site, guest, target, 'migrate');
     else await this.#callForNic(guest, nic, target, 'migrate-begin');
 
     await site.hook(guest.host, ['stop', guest.id], hookSettings(guest, nic));

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ippool } from '../../cli/in-process.ts';
-import { type Env, runHook } from '../../config-files/hook-run.ts';
+import { type Env, HOOK, runHook } from '../../config-files/hook-run.ts';
 import { Service } from '../hook/service.ts';
+import { MACHINE } from '../hook/site.ts';
 import { cidrOf, type Guest, ipsOf, type Network, type Realm } from './guest.ts';
 
 export const HOSTS = ['hv1', 'hv2', 'hv3'];
@@ -25,8 +26,10 @@ export class Site {
   guests: Guest[] = [];
   readonly steps: string[] = [];
   /** `lowest` gives a freed address to the very next request. */
-  readonly #service = new Service({ cidr: '10.1.0.0/24', strategy: 'lowest' });
+  readonly service = new Service({ cidr: '10.1.0.0/24', strategy: 'lowest' });
   readonly #folder = mkdtempSync(join(tmpdir(), 'ippool-guests-'));
+  /** The number of times that each host has rebooted. */
+  readonly #boots = new Map<string, number>();
   readonly #hookTokens = new Map<string, string>();
 
   constructor(hasHostTokens: boolean) {
@@ -34,7 +37,7 @@ export class Site {
   }
 
   async open(): Promise<void> {
-    const service = this.#service;
+    const service = this.service;
     await service.open();
     for (const host of HOSTS) this.#hookTokens.set(host, await service.tokenOf(host));
     if (!this.hasHostTokens) {
@@ -60,7 +63,7 @@ export class Site {
     if (realm.isTenant) {
       await this.api(realm, 'POST /tenants', { name: realm.name, networks: networks.map(({ name }) => name) });
       const request = { name: realm.name, role: 'operator', tenant: realm.name } as const;
-      realm.token = (await this.#service.client.tokens.create(request)).secret;
+      realm.token = (await this.service.client.tokens.create(request)).secret;
     }
     this.realms.push(realm);
   }
@@ -71,21 +74,41 @@ export class Site {
   }
 
   close(): void {
-    this.#service.close();
+    this.service.close();
     rmSync(this.#folder, { recursive: true });
   }
 
   runRenumberings(): Promise<void> {
-    return this.#service.runRenumberings();
+    return this.service.runRenumberings();
+  }
+
+  reboot(host: string): void {
+    this.steps.push(`${host} reboots`);
+    this.#boots.set(host, (this.#boots.get(host) ?? 0) + 1);
+  }
+
+  /** Returns the folder in which a host's libvirt defines its domains. */
+  domainsOf(host: string): string {
+    const folder = join(this.#folder, host, 'qemu');
+    mkdirSync(folder, { recursive: true });
+    return folder;
   }
 
   /** Runs the hook, which may fail. */
   async tryHook(host: string, args: string[], settings: Env = {}, stdin = '') {
-    this.#service.pass(1000);
+    this.service.pass(1000);
     const folder = join(this.#folder, host);
     mkdirSync(folder, { recursive: true });
-    const env = { IPPOOL_HYPERVISOR: host, IPPOOL_TOKEN: this.#hookTokens.get(host), ...settings };
-    const outcome = await runHook({ folder, url: this.#service.url, seconds: '100', env, stdin }, args);
+    const env = {
+      HOOK,
+      MACHINE: join(folder, `boot-${this.#boots.get(host)}`),
+      IPPOOL_DOMAIN_DIR: this.domainsOf(host),
+      IPPOOL_HYPERVISOR: host,
+      IPPOOL_TOKEN: this.#hookTokens.get(host),
+      ...settings,
+    };
+    const wrapper = this.#boots.has(host) ? MACHINE : undefined;
+    const outcome = await runHook({ folder, url: this.service.url, seconds: '100', env, stdin, wrapper }, args);
 
     const variables = Object.entries(settings).flatMap(([name, value]) => (value === '' ? [] : `${name}=${value}`));
     const printed = outcome.stdout.match(/^IP(_\d)?=.*/gm) ?? [];
@@ -101,8 +124,8 @@ export class Site {
 
   /** Runs a command as a realm's operator, and returns its JSON. */
   async command(realm: Realm, ...args: string[]): Promise<string> {
-    this.#service.pass(1000);
-    const env = { IPPOOL_SERVER: this.#service.url, IPPOOL_TOKEN: realm.token };
+    this.service.pass(1000);
+    const env = { IPPOOL_SERVER: this.service.url, IPPOOL_TOKEN: realm.token };
     const { code, stdout, stderr } = await ippool([...args, '--json'], { env });
     this.#note(`${realm.name}$ ippool ${args.join(' ')}`, ipsIn(stdout).join(' '), stderr);
     assert.equal(code, 0, stderr);
@@ -119,12 +142,12 @@ export class Site {
 
   /** Sends a request as a realm's operator, or with a host's token. @param call such as `POST /allocations` */
   async api(caller: Realm | string, call: string, body?: object): Promise<string> {
-    this.#service.pass(1000);
+    this.service.pass(1000);
     const [method, path] = call.split(' ');
     const [name, token] =
       typeof caller === 'string' ? [caller, this.#hookTokens.get(caller)] : [caller.name, caller.token];
     const headers = { Authorization: `Bearer ${token}`, 'Content-Type': 'application/json' };
-    const response = await fetch(`${this.#service.url}/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
+    const response = await fetch(`${this.service.url}/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
 
     const text = await response.text();
     this.#note(`${name}: ${call} ${JSON.stringify(body) ?? ''}`, ipsIn(text).join(' '));
@@ -145,7 +168,7 @@ export class Site {
     assert.deepEqual(shared, [], 'two guests or NICs share an address');
 
     const recorded: string[] = [];
-    for await (const { vrf, ip, vm_id } of this.#service.client.allocations.list()) {
+    for await (const { vrf, ip, vm_id } of this.service.client.allocations.list()) {
       recorded.push(`${vrf} ${ip} ${vm_id}`);
     }
 

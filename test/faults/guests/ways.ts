@@ -111,16 +111,21 @@ export function hookSettings(guest: Guest, nic: Nic, segments: Iterable<Segment>
   return { IPPOOL_VM_NETWORK: networksOf(guest, segments).join(), IPPOOL_NIC: nic.name, IPPOOL_MAC: nic.mac ?? '' };
 }
 
-/** Calls the hook as libvirt does, for all NICs at once. */
-export function callAsLibvirt(site: Site, guest: Guest, host: string, operation: string): Promise<string> {
+/** Returns the settings and the XML with which libvirt calls the hook, for all NICs at once. */
+export function domainOf(guest: Guest): [settings: Env, xml: string] {
   const networks = guest.nics.map((nic, index) => [
     index === 0 ? 'IPPOOL_VM_NETWORK' : `IPPOOL_NETWORK_${index + 1}`,
     networksOf(guest, nic.ips.keys()).join(),
   ]);
   const interfaces = guest.nics.map(({ mac }) => `<interface><mac address='${mac}'/></interface>`);
-  const definition = `<domain><uuid>${guest.id}</uuid>${interfaces.join('')}</domain>`;
-  const settings = { IPPOOL_RELEASE: 'destroy', ...Object.fromEntries(networks) };
-  return site.hook(host, ['guest', operation, 'begin', '-'], settings, definition);
+  return [Object.fromEntries(networks), `<domain>\n<uuid>${guest.id}</uuid>\n${interfaces.join('')}</domain>\n`];
+}
+
+/** Makes libvirt's calls for a start. @param first the call before it, for a migration or a saved state */
+export async function startAsLibvirt(site: Site, guest: Guest, host: string, first?: string): Promise<void> {
+  for (const operation of [first ?? [], 'prepare', 'started'].flat()) {
+    await site.hook(host, [guest.name ?? guest.id, operation, 'begin', '-'], ...domainOf(guest));
+  }
 }
 
 /** Declares all NICs, as the Terraform module does. */

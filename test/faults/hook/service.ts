@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { createServer, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { Client } from '../../../src/client/client.ts';
 import { matches } from '../../../src/core/store/history.ts';
 import { MemoryStore } from '../../../src/core/store/memory.ts';
@@ -7,6 +8,7 @@ import { type AppOptions, createTestApp, NOW, type TestApp } from '../../support
 import { seededRandom } from '../../support/site.ts';
 
 export const HISTORY_MS = 30 * 86_400_000;
+const STALLS = { senderOn: (socket) => ({ refresh: () => undefined, hasGivenUp: () => socket.hasLeft }) };
 
 /** The real server with a simulated clock, and no setting but its network. Its data is a list of events, which a test can copy or lose. */
 export class Service {
@@ -18,6 +20,11 @@ export class Service {
   client: Client;
   /** Whether a proxy answers in the server's place. */
   isDown = false;
+  /** Whether requests are kept for {@link runStalled}, and their senders give up. */
+  isStalled = false;
+  /** The number of requests so far. */
+  requests = 0;
+  readonly #stalled: Request[] = [];
   #app: TestApp;
   readonly #network: AppOptions;
   readonly #random = seededRandom();
@@ -40,13 +47,27 @@ export class Service {
 
   async takeNewUrl(): Promise<void> {
     const listener = createServer((request, response) => {
+      this.requests++;
+      request.socket.hasLeft = request.headers['x-has-left'] !== undefined;
       if (this.isDown) response.writeHead(403).end();
+      else if (this.isStalled) void this.#keep(request).then(() => response.writeHead(503).end('ippool retry 1000\n'));
       else void this.#app.handler(request, withoutRetries(response));
     });
     this.#listeners.push(listener);
     await once(listener.listen(0, '127.0.0.1'), 'listening');
     this.url = `http://127.0.0.1:${listener.address().port}`;
     this.client = new Client({ server: this.url, token: this.adminToken });
+  }
+
+  async #keep(request: IncomingMessage): Promise<void> {
+    const { method, url } = request;
+    const headers = { ...request.headers, 'x-has-left': 'true' };
+    this.#stalled.push(new Request(this.url + url, { method, headers, body: (await text(request)) || undefined }));
+  }
+
+  /** Carries out the requests whose senders have left. */
+  async runStalled(): Promise<void> {
+    for (const request of this.#stalled.splice(0)) await (await fetch(request)).text();
   }
 
   /** Returns the secret of a host's own token, which it creates first if necessary. */
@@ -71,7 +92,7 @@ export class Service {
     store.history.search = (query) => this.#search(query);
 
     this.events = [];
-    this.#app = await createTestApp({ ...this.#network, store, random: this.#random });
+    this.#app = await createTestApp({ ...this.#network, store, random: this.#random, stalls: STALLS });
     this.#app.pass(this.now - NOW);
     for (const event of [...copy, ...tokens]) await store.commit([event]);
     if (isRestore) await store.commit(this.#app.reducers.afterRestore(this.now));

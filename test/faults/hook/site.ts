@@ -22,7 +22,7 @@ export interface SiteKind {
   readonly hasOldHooks?: boolean;
 }
 
-const MACHINE = fileURLToPath(new URL('machine.sh', import.meta.url));
+export const MACHINE = fileURLToPath(new URL('machine.sh', import.meta.url));
 
 export interface Vm {
   readonly id: string;

@@ -26,6 +26,17 @@ export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): L
   return key === undefined ? undefined : `${network.id}\0${key}`;
 }
 
+/** Returns the lock key of a VM that may have no allocation yet. */
+export function vmLockKey(vmId: string): LockKey {
+  return `\0${foldCapitals(vmId)}\0`;
+}
+
+/** All owners with one VM's ID share a lock, so that the VM's changes are decided one after another, in whichever network. */
+function lockOf(key: LockKey): string {
+  const start = key.indexOf('\0') + 1;
+  return key.slice(start, key.indexOf('\0', start)) || key;
+}
+
 /** Returns the allocations that a lock key refers to in a network. Old data may have several, whose UUIDs differ only in letter case. */
 export function lockedAllocationsOf(network: Network, subject: LockKey): Allocation[] {
   const [id, vm_id = '', second = '', third] = subject.split('\0');
@@ -56,7 +67,7 @@ export interface Exclusive {
 }
 
 /**
- * Keeps the locks of the changes that are in flight, that is, decided but not yet durable. A second request of the same owner waits for the
+ * Keeps the locks of the changes that are in flight, that is, decided but not yet durable. A second request for the same VM waits for the
  * first. An exclusive change, such as a resize, closes its network: it waits for the changes in flight there, and later changes wait for
  * it.
  */
@@ -77,7 +88,7 @@ export class InFlight {
   before({ networks, owners }: Affected): Promise<void> | undefined {
     if (this.#closed && includesAny(this.#closed.ids, networks)) return this.#closed.opened;
     for (const owner of owners) {
-      const earlier = this.#owners.get(owner);
+      const earlier = this.#owners.get(lockOf(owner));
       if (earlier) return earlier.ended;
     }
     return undefined;
@@ -103,15 +114,16 @@ export class InFlight {
 
   /** Keeps the locks and the earmarks of a change until its commit has ended. Returns that commit. */
   track({ networks, owners }: Affected, commit: Promise<void>, earmarks?: Earmarks): Promise<void> {
+    const locks = owners.map(lockOf);
     const unlock = () => {
       this.#changes.delete(change);
-      for (const owner of owners) this.#owners.delete(owner);
+      for (const lock of locks) this.#owners.delete(lock);
       earmarks?.clear();
     };
 
     const change: Change = { networks, ended: commit.then(unlock, unlock) };
     this.#changes.add(change);
-    for (const owner of owners) this.#owners.set(owner, change);
+    for (const lock of locks) this.#owners.set(lock, change);
     return commit;
   }
 

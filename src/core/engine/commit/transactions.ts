@@ -12,7 +12,7 @@
 import { finish, type Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { AddressSpace } from '../../pool/address-space.ts';
-import type { IpReleased, NetworksReshaped, Origin } from '../../pool/events/events.ts';
+import type { IpReleased, NetworksReshaped, Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import { type IsAbandoned, TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { DecisionAttempts, LocalConflict } from './attempts.ts';
@@ -272,7 +272,7 @@ export class Transactions {
     const { pool } = this.#state;
     const { checks, gate, onCommit } = this.#options;
 
-    // After a stall, a release first finds out whether its sender is still waiting.
+    // After a stall, a start or a release first finds out whether its sender is still waiting.
     const refreshed = run.scope.sender?.refresh();
     if (refreshed) return refreshed.then(nothing);
 
@@ -326,7 +326,7 @@ export class Transactions {
     const { store } = this.#state;
 
     const freed = decision.events.filter((event) => event.type === 'ip_released');
-    if (freed.length > 0) this.#dropAbandonedRelease(run.scope, freed);
+    if (run.scope.sender?.hasGivenUp()) this.#dropAbandoned(run.scope, decision.events, freed);
     this.order.refuseOvertaken(run.turn, decision);
     this.order.noteGrants(run.turn, decision);
     if (!hasEvents(decision)) return undefined;
@@ -338,9 +338,9 @@ export class Transactions {
     return committed;
   }
 
-  /** Refuses to free addresses whose VM may have started again since the request was sent. */
-  #dropAbandonedRelease(scope: Scope, freed: readonly IpReleased[]): void {
-    if (!scope.sender?.hasGivenUp()) return;
+  /** Refuses to free an address or to place a VM, because the VM may have started or ended since the request was sent. */
+  #dropAbandoned(scope: Scope, events: readonly PoolEvent[], freed: readonly IpReleased[]): void {
+    if (freed.length === 0 && !events.some(placesVm)) return;
 
     for (const { network, ip, vm_id } of freed) {
       const text = `dropped a release of ${ip}${vm_id && ` from ${vm_id}`}: its sender left during a stall. If the VM is gone, release it again`;
@@ -443,6 +443,15 @@ export class Transactions {
   #origin({ actor, requestId }: Scope, now = this.now()): Origin {
     return { at: Math.max(now, this.#state.pool.time), actor, request_id: requestId };
   }
+}
+
+/** Whether an event records where a VM runs, or that it has stopped. */
+function placesVm(event: PoolEvent): boolean {
+  if (event.type === 'ip_allocated') return event.host !== undefined;
+  return (
+    event.type === 'ip_updated' &&
+    ['host', 'migrating_to', 'running_since'].some((name) => name in (event.before ?? {}))
+  );
 }
 
 const nothing = () => undefined;

@@ -29,13 +29,13 @@ export interface Scope {
   readonly join?: (JoinState & { readonly token: string }) | undefined;
   /** Tells whether the client has left. It is set only for requests that change nothing, so a change is never stopped halfway. */
   readonly isAbandoned?: IsAbandoned | undefined;
-  /** Set for a request that came over a connection, and may release addresses. */
+  /** Set for a request that came over a connection, and may release addresses or start a VM. */
   readonly sender?: Sender | undefined;
   /** Set for a read in a cluster. */
   readonly catchUp?: CatchUp | undefined;
 }
 
-/** The client of a release. If it has timed out, it may since have started the VM again, even through another node. */
+/** The client of a start or a release. If it has timed out, the VM may since have started or ended, even through another node. */
 export interface Sender {
   /** Returns a promise if the process has stalled, and must read the connection before {@link hasGivenUp} is reliable. */
   refresh(): Promise<void> | undefined;

@@ -6,7 +6,6 @@ import { decideUpdate, merge } from '../../pool/decide/update.ts';
 import type { IpAllocated, IpUpdated, Origin, PoolEvent } from '../../pool/events/events.ts';
 import type { Network } from '../../pool/network/network.ts';
 import type { Decision } from '../commit/decision.ts';
-import { type LockKey, ownerLockKey } from '../commit/inflight.ts';
 import type { CoreState } from '../state.ts';
 import type { Scope } from './scope.ts';
 import { addressesWithId, isVmOnHost, type OneVm, placeOfVm, vmsAmong } from './vm-identity.ts';
@@ -79,16 +78,6 @@ export function withWholeVms<T>(state: CoreState, scope: Scope, decision: Decisi
   }
 
   return followers.length === 0 ? decision : { ...decision, events: [...events, ...followers] };
-}
-
-/** Locks all addresses of the requests' VMs, so that a new address cannot inherit a host that a change in flight takes from its VM. */
-export function lockKeysOfVms({ pool }: CoreState, requests: readonly Pick<HostedSpec, 'owner'>[]): LockKey[] {
-  const keys: LockKey[] = [];
-  for (const vmId of new Set(requests.map(({ owner }) => owner.vm_id))) {
-    if (vmId === '') continue;
-    for (const { network, allocation } of pool.ofVm(vmId)) keys.push(ownerLockKey(network, allocation) ?? '');
-  }
-  return keys;
 }
 
 function isHostChange(event: PoolEvent): event is IpUpdated {

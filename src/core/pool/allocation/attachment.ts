@@ -29,11 +29,13 @@ export interface AttachmentReference {
 }
 
 /**
- * The change that removes all attachment marks. It is also applied when an allocation moves to another VM, so that the previous VM's
- * attachments cannot release the allocation.
+ * The change that removes the marks of attachments and hooks. It is also applied when an allocation moves to another VM, so that the end
+ * of the previous VM cannot release the allocation.
  */
 export const DETACHED: MarksChange = {
   addedByCni: null,
+  addedByHook: null,
+  isStopped: null,
   attachments: null,
   attachedGuest: null,
   machine: null,

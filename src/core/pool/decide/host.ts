@@ -50,11 +50,21 @@ export function hostChange({ host, migrating_to }: Attributes, report: VmHostRep
   return { host: report.host, migrating_to: null };
 }
 
-/** Records that a VM has stopped on a host, and keeps its address. During a migration, it then runs on the other host. */
-export function decideHostStop(network: Network, allocation: Allocation, host: string, origin: Origin): PoolEvent[] {
+/**
+ * Records that a VM has stopped on a host, and keeps its address. During a migration, it then runs on the other host.
+ *
+ * @param stopped further changes if the VM runs nowhere now
+ */
+export function decideHostStop(
+  network: Network,
+  allocation: Allocation,
+  host: string,
+  origin: Origin,
+  stopped: AttributesSpec = {},
+): PoolEvent[] {
   const { attributes } = allocation;
   const isMigrating = attributes.migrating_to !== undefined;
-  const change = isMigrating ? migrationEnd(attributes, host) : { running_since: null };
+  const change = isMigrating ? migrationEnd(attributes, host) : { ...stopped, running_since: null };
   return decideUpdate(network, allocation, change, origin);
 }
 

@@ -18,8 +18,6 @@ import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import { affectedOf } from './changes.ts';
 import type { VmOptions } from './options.ts';
 
-const NEEDS_CONTENTS = { needsContents: true } as const;
-
 /** The use cases of the CNI plugin's folder. Each one changes nothing if its result says that it needs the contents of the files. */
 export class AttachmentFolders {
   readonly #options: VmOptions;
@@ -40,7 +38,7 @@ export class AttachmentFolders {
     attach: () => Promise<readonly LocatedAllocation[]>,
   ): Promise<HookOrders> {
     const folder = await this.#open(scope, call);
-    if (!folder) return NEEDS_CONTENTS;
+    if (!folder) return allWanted(call);
 
     // Count before the new attachment, which has no file yet.
     const isComplete = await this.#isComplete(scope, folder);
@@ -60,7 +58,7 @@ export class AttachmentFolders {
     if (call.note === undefined && !call.names.some((name) => name.endsWith('.json'))) return detach().then(() => ({}));
 
     const folder = await this.#open(scope, call);
-    if (!folder) return NEEDS_CONTENTS;
+    if (!folder) return allWanted(call);
     const keysOf = (file: SavedFile) => [
       ...this.#recorded(scope, folder, file).keys(),
       ...savedIn(folder, file).keys(),
@@ -85,7 +83,7 @@ export class AttachmentFolders {
   /** Only brings back the host's lost addresses. */
   async offer(scope: Scope, call: HookCall): Promise<HookOrders> {
     const folder = await this.#open(scope, call);
-    return folder ? this.#offer(scope, call, folder) : NEEDS_CONTENTS;
+    return folder ? this.#offer(scope, call, folder) : allWanted(call);
   }
 
   /** The runtime has not asked for the offer, so its problems are only warnings. A later call makes it again. */
@@ -109,11 +107,11 @@ export class AttachmentFolders {
   /** Returns undefined if the names of the files are not enough. */
   async #open(scope: Scope, call: HookCall): Promise<HookFolder | undefined> {
     const folder = await HookFolder.of(call);
-    const { host, program, note, files } = call;
+    const { host, program, note } = call;
     const request = { host, program, note, command: 'offer', obstacle: undefined, hasResponses: false } as const;
     const { isAwaited } = await this.#hostLists.visit(scope, request);
 
-    if (files === 'names' && folder.files.length > 0) {
+    if (folder.files.length > 0 && !folder.files.some(({ name }) => call.isSent(name))) {
       if (isAwaited || (await doubtfulFiles(this.#options, scope, folder)).length > 0) return undefined;
     }
     if (isAwaited) for (const file of folder.files) await this.#reattach(scope, folder, file);
@@ -179,6 +177,11 @@ export class AttachmentFolders {
   #recorded(scope: Scope, { call }: HookFolder, file: SavedFile): Map<string, string> {
     return attachmentsOn(call.host, this.#recordOf(scope, file)?.allocation.attributes.meta);
   }
+}
+
+/** A file's content names its attachments, so the files that the pool has are needed too. */
+function allWanted({ names }: HookCall): HookOrders {
+  return { wanted: names.filter((name) => name.endsWith('.json')) };
 }
 
 /** Returns the attachments that a file's content has on the folder's host. It has none if the plugin has sent only its name. */

@@ -52,17 +52,17 @@ export async function openPluginFolder(
   folders: AttachmentFolders,
   ctx: Context,
   scope: Scope,
-  { host }: CniCall,
+  { host, machine }: CniCall,
   listing: string,
 ): Promise<PluginFolder> {
   // A token that may only read can still send STATUS and CHECK.
   if (host === undefined || !canCall(scope, 'POST /api/v1/hook/offer')) return NO_FOLDER;
 
-  const { call } = await readHookCall(`program=cni&host=${host}&${listing}`);
+  const call = { ...(await readHookCall(`program=cni&host=${host}&${listing}`)), machine };
   const keep = (orders: HookOrders): boolean => {
     ctx.state.cniOrders = orders;
     if (orders.refusal) throw orders.refusal;
-    return !orders.needsContents;
+    return !orders.wanted;
   };
 
   return {
@@ -81,11 +81,7 @@ export function prependOrders(ctx: Context): void {
   const orders = ctx.state.cniOrders as HookOrders | undefined;
   if (!orders) return;
 
-  const lines = [
-    `ippool ${orders.needsContents ? 'more' : 'ok'}`,
-    ...orderLinesOf(new Views(), orders),
-    String(ctx.body),
-  ];
+  const lines = [`ippool ${orders.wanted ? 'more' : 'ok'}`, ...orderLinesOf(new Views(), orders), String(ctx.body)];
   ctx.set('Content-Type', 'text/plain; charset=utf-8');
   ctx.body = lines.join('\n');
 }

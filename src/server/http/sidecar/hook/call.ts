@@ -4,6 +4,7 @@ import { invalid } from '../../../../api/validation/fields.ts';
 import { identifierFault } from '../../../../api/validation/identifier-fault.ts';
 import { TimeSlicer } from '../../../../base/timing/time-slicer.ts';
 import type { HookCall, SavedEntry } from '../../../../core/hook/call.ts';
+import { MAX_FILES, tooManyFiles } from '../../../../core/hook/folder.ts';
 import { PROGRAMS } from '../../../../core/roster/events.ts';
 import { offeredEntriesOf } from '../../requests/live-list.ts';
 
@@ -16,37 +17,45 @@ const MAX_FORM = 64 * 1024;
 const MAX_CONTENT = 256 * 1024;
 const MAX_NAME = 255;
 
-/** @throws PoolError `invalid_request` */
-export async function readHookCall(body: string): Promise<{ call: HookCall; form: URLSearchParams }> {
+/** Returns the fields on the first line. @throws PoolError `invalid_request` */
+export function hookFormOf(body: string): URLSearchParams {
   const [first = ''] = linesOf(body);
   if (first.length > MAX_FORM) throw invalid('body', 'its first line is too long: shorten the arguments and variables');
-  const form = new URLSearchParams(first);
+  return new URLSearchParams(first);
+}
 
+/** @throws PoolError `invalid_request`, `payload_too_large` */
+export async function readHookCall(body: string, form = hookFormOf(body)): Promise<HookCall> {
+  const folder = form.get('folder') ?? '';
   const names = new Set<string>();
   const contents = new Map<string, string>();
   const read = (path: string): void => {
     const line = path.startsWith('./') ? path.slice(2) : path;
     const [head, name = line] = WITH_CONTENT.exec(line.slice(0, MAX_NAME + 1)) ?? [];
     if (name.length > MAX_NAME || /[^!-~]|\//.test(name)) return;
-    names.add(name);
-    if (head !== undefined) contents.set(name, (contents.get(name) ?? '') + line.slice(head.length));
-  };
-  await new TimeSlicer().each(linesOf(body, first.length + 1), read, LINE);
 
-  const call: HookCall = {
+    if (head === undefined) names.add(name);
+    else contents.set(name, (contents.get(name) ?? '') + line.slice(head.length));
+    if (Math.max(names.size, contents.size) > MAX_FILES) throw tooManyFiles(folder, `${MAX_FILES} files`);
+  };
+  await new TimeSlicer().each(linesOf(body).drop(1), read, LINE);
+
+  const files = choiceOf(form, 'files', ['names', 'all', 'none']);
+  return {
     host: hookHostField(form.get('host') ?? ''),
     program: choiceOf(form, 'program', ['', ...PROGRAMS]) || 'hook',
-    files: choiceOf(form, 'files', ['names', 'all', 'none']),
+    files,
     names: [...names],
+    isSent: (name) => files === 'all' || contents.has(name),
     entriesOf: (name) => entriesIn(contents.get(name) ?? ''),
     note: form.get('note')?.split('\n', 1)[0] || undefined,
     bootId: form.get('boot') ?? '',
+    isDomain: form.get('kind') === 'domain',
     releasesOnStop: form.get('release') === 'stop',
-    folder: form.get('folder') ?? '',
+    folder,
     unusable: form.get('unusable') || undefined,
     otherFolder: form.get('other') || undefined,
   };
-  return { call, form };
 }
 
 /** @throws PoolError `invalid_request` that names the hook's variable */
@@ -63,7 +72,8 @@ export function choiceOf<const T extends string>(form: URLSearchParams, name: st
   return choice;
 }
 
-function* linesOf(text: string, start = 0): Generator<string> {
+function* linesOf(text: string): Generator<string> {
+  let start = 0;
   while (start < text.length) {
     const end = text.indexOf('\n', start);
     yield text.slice(start, end < 0 ? undefined : end);

@@ -1,7 +1,11 @@
 import type { HOOK_OPERATIONS } from '../../../../api/operations/hook.ts';
 import { vmIdField } from '../../../../api/validation/fields.ts';
+import { KeyedQueues } from '../../../../base/timing/keyed-queues.ts';
+import { foldVm } from '../../../../base/uuid.ts';
 import { parseAddress } from '../../../../base/net/address.ts';
 import { invalidAddressError } from '../../../../core/allocations/allocations.ts';
+import type { Scope } from '../../../../core/engine/scope/scope.ts';
+import { PENDING, vmOfFile } from '../../../../core/hook/file-name.ts';
 import type { HookAllocations } from '../../../../core/hook/allocations.ts';
 import type { Hooks } from '../../../../core/hook/hooks.ts';
 import { hookRefusalOf } from '../../../../core/hook/messages.ts';
@@ -13,7 +17,7 @@ import type { HttpLog } from '../../error-handler.ts';
 import { SameMacs } from '../../same-macs.ts';
 import { warnOfObstacles } from '../../obstacle-warning.ts';
 import { Views } from '../../views/view.ts';
-import { hookHostField, readHookCall } from './call.ts';
+import { hookFormOf, hookHostField, readHookCall } from './call.ts';
 import { respondOrders } from './lines.ts';
 import { variablesOf, vmStartOf } from './start.ts';
 import { vmRunRefusalOf, vmRunRequestOf, vmRunVariablesOf } from './vm-run.ts';
@@ -29,19 +33,35 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
   const { hooks, hookAllocations, hookReleases, observedObstacles } = services;
   const view = new Views();
 
+  const queues = new KeyedQueues();
+  /** One VM's calls take effect in the order of their arrival, however long the files of one take. */
+  const inTurn = <T>({ tenant = '' }: Scope, vmId: string, run: () => Promise<T>): Promise<T> =>
+    queues.run(`${tenant} ${foldVm(vmId)}`, run);
+
+  async function start(scope: Scope, body: string, form: URLSearchParams) {
+    const call = await readHookCall(body, form);
+    const { requests, ...vm } = vmStartOf(form, call);
+    const wanted = call.program === 'vm-run' ? requests.map((each) => vmRunRequestOf(form, each)) : requests;
+    const allocate = async () => {
+      if (call.program === 'hook') await hookReleases.endLastRun(scope, call, vm.vmId, form.get('stopped') === 'true');
+      return form.get('resumes') === 'true'
+        ? hookAllocations.wake(scope, wanted)
+        : hookAllocations.allocate(scope, wanted);
+    };
+    return { call, vm, ...(await hooks.start(scope, call, { ...vm, allocate })) };
+  }
+
   return {
     'POST /api/v1/hook/start': async (ctx, { body }) => {
       const scope = scopeOf(ctx);
-      const { call, form } = await readHookCall(body);
-      const isVmRun = call.program === 'vm-run';
-      const { requests, ...vm } = vmStartOf(form, call.host);
-      const wanted = isVmRun ? requests.map((each) => vmRunRequestOf(form, each)) : requests;
-      const allocate = () => hookAllocations.allocate(scope, wanted);
-      const { results, ...orders } = await hooks.start(scope, call, { ...vm, allocate });
+      const form = hookFormOf(body);
+      const { call, vm, results, ...orders } = await inTurn(scope, form.get('vm_id') ?? '', () =>
+        start(scope, body, form),
+      );
 
       warnOfObstacles(ctx, observedObstacles, results);
       new SameMacs(log).add(results).report(ctx);
-      if (isVmRun) {
+      if (call.program === 'vm-run') {
         const warnings = [...(orders.warnings ?? []), ...results.flatMap((result) => result.warnings ?? [])];
         const variables = results.flatMap((result) => vmRunVariablesOf(view, call, form, result));
         respondOrders(ctx, view, { ...orders, warnings, refusal: vmRunRefusalOf(orders.refusal, vm.vmId) }, variables);
@@ -52,26 +72,36 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
     },
 
     'POST /api/v1/hook/offer': async (ctx, { body }) => {
-      const { call } = await readHookCall(body);
-      respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), call));
+      respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), await readHookCall(body)));
     },
 
     'DELETE /api/v1/hook/release': async (ctx, { query }) => {
       const { vm_id = '', ip, pending } = query;
-      const note = query.note?.split('\n', 1)[0];
-      const host = hookHostField(query.host ?? '');
+      const scope = scopeOf(ctx);
+      const caller = {
+        host: hookHostField(query.host ?? ''),
+        note: query.note?.split('\n', 1)[0],
+        saved: query.saved === undefined ? undefined : namesIn(query.saved, '.json'),
+      };
       if (ip !== undefined && !parseAddress(ip)) throw invalidAddressError(ip);
 
-      const orders = await (pending === undefined
-        ? hookReleases.release(scopeOf(ctx), {
-            vmId: vmIdField('VM_ID', vm_id),
-            host,
-            note,
-            ip,
-            isStop: query.command === 'stop',
-          })
-        : hookReleases.releasePending(scopeOf(ctx), { host, marker: pending, note }));
-      respondOrders(ctx, view, orders);
+      if (pending === undefined) {
+        const release = { ...caller, vmId: vmIdField('VM_ID', vm_id), ip, isStop: query.command === 'stop' };
+        respondOrders(ctx, view, await inTurn(scope, vm_id, () => hookReleases.release(scope, release)));
+        return;
+      }
+
+      const byVm = Map.groupBy(namesIn(pending, PENDING), vmOfFile);
+      const all = await Promise.all(
+        [...byVm].map(([id, markers]) => inTurn(scope, id, () => hookReleases.releasePending(scope, caller, markers))),
+      );
+      const deletes = all.flatMap((orders) => orders.deletes ?? []);
+      respondOrders(ctx, view, { ...all[0], deletes, isDeferred: all.some(({ isDeferred }) => isDeferred) });
     },
   };
+}
+
+/** Returns the names with an extension, in a list that slashes separate. */
+function namesIn(list: string, extension: string): string[] {
+  return list.split('/').filter((name) => name.endsWith(extension) && !/[^!-~]/.test(name));
 }

@@ -2,11 +2,13 @@
  * A hook parses no JSON. Its answer begins with `ippool ok`, `more`, `refused`, or `retry SECONDS`, and has one order on each further line:
  *
  *     save NAME CONTENT, delete NAME, note TEXT    change its files
- *     offered, released                            say how far the request has come
+ *     send NAME                                    asks for a file's content
+ *     elsewhere VM_ID                              lets the hook delete the files of a VM that it has stopped
+ *     offered, released, arriving                  say how far the request has come
  *     set NAME='VALUE', say TEXT                   go to the standard output
  *     warn TEXT, fail TEXT                         go to the standard error
  *
- * `more` asks for the contents of the files. In the answer to a pending release, it means that the marker must stay.
+ * `more` asks for another request, with the files that `send` names. In the answer to a release, it means that markers must stay.
  * The hook ignores an order that it does not know.
  */
 import type { Context, Middleware, Next } from 'koa';
@@ -21,13 +23,13 @@ const TEMPORARY: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504]);
 /** Responds with orders. A refusal is thrown, so that it is logged and counted like any other; {@link hookLines} still sends the orders. */
 export function respondOrders(ctx: Context, view: Views, orders: HookOrders, variables: readonly string[] = []): void {
   ctx.state.hookLines = orderLinesOf(view, orders, variables);
-  ctx.state.hookVerdict = (orders.needsContents ?? orders.isDeferred) ? 'more' : 'ok';
+  ctx.state.hookVerdict = (orders.wanted ?? orders.isDeferred) ? 'more' : 'ok';
   if (orders.refusal) throw orders.refusal;
   ctx.status = 200;
 }
 
 export function orderLinesOf(view: Views, orders: HookOrders, variables: readonly string[] = []): string[] {
-  const { saves = [], deletes = [], note, warnings = [], sayings = [], failure } = orders;
+  const { saves = [], deletes = [], wanted = [], elsewhere = [], note, warnings = [], sayings = [], failure } = orders;
   const lines = [
     ...saves.map(({ name, content }) => {
       const text =
@@ -35,6 +37,8 @@ export function orderLinesOf(view: Views, orders: HookOrders, variables: readonl
       return `save ${name} ${text}`;
     }),
     ...deletes.map((name) => `delete ${name}`),
+    ...wanted.map((name) => `send ${name}`),
+    ...elsewhere.map((vmId) => `elsewhere ${vmId}`),
     ...variables.map((variable) => `set ${variable}`),
     ...sayings.map((text) => orderOf('say', text)),
     ...warnings.map((text) => orderOf('warn', text)),
@@ -42,6 +46,7 @@ export function orderLinesOf(view: Views, orders: HookOrders, variables: readonl
   if (note !== undefined) lines.push(`note ${note}`);
   if (orders.isOffered) lines.push('offered');
   if (orders.isReleased) lines.push('released');
+  if (orders.isArriving) lines.push('arriving');
   if (failure !== undefined) lines.push(orderOf('fail', failure));
   return lines;
 }

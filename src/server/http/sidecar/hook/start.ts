@@ -4,6 +4,7 @@ import { invalid, vmIdField } from '../../../../api/validation/fields.ts';
 import { checker } from '../../../../api/validation/validate.ts';
 import { PoolError } from '../../../../base/errors.ts';
 import type { RequestedAllocation } from '../../../../core/allocations/request-types.ts';
+import type { HookCall } from '../../../../core/hook/call.ts';
 import type { LocatedAllocation } from '../../../../core/pool/allocation/located-allocation.ts';
 import { bulkRequestOf } from '../../requests/allocation-body.ts';
 import { validOf } from '../../requests/json.ts';
@@ -25,13 +26,13 @@ const MAX_CHOICES = 16;
 const checkItem = checker(BulkItem);
 
 /** @throws PoolError `invalid_request` that names the hook's argument or variable */
-export function vmStartOf(form: URLSearchParams, host: string): VmStart {
+export function vmStartOf(form: URLSearchParams, { host, isDomain }: HookCall): VmStart {
   const vm_id = vmIdField('VM_ID', form.get('vm_id') ?? '');
   const migrating = choiceOf(form, 'migrating', ['', 'true', 'false']);
   const hostname = nearestHostname(form.get('hostname') ?? '');
-  const vm = { vm_id, host, hostname, ...(migrating && { migrating: migrating === 'true' }) };
-
-  const takesOver = form.get('take_over') === 'true' || undefined;
+  // A domain stays with its former host until libvirt has really started it, as in a migration.
+  const vm = { vm_id, host, hostname, ...((migrating || isDomain) && { migrating: migrating !== 'false' }) };
+  const terms = { start: 'marked', isOfHook: true, takesOver: form.get('take_over') === 'true' || undefined } as const;
 
   const macs = form.getAll('mac');
   const requests = form.getAll('networks').flatMap((list, index) => {
@@ -46,7 +47,10 @@ export function vmStartOf(form: URLSearchParams, host: string): VmStart {
       if (otherNetworks.includes('') || otherNetworks.length >= MAX_CHOICES) {
         throw invalid(variable, `+ must join 2 to ${MAX_CHOICES} networks, as in dmz+dmz2`);
       }
-      return { ...requestOf({ ...item, network }, variable), otherNetworks, start: 'marked' as const, takesOver };
+      const request = requestOf({ ...item, network }, variable);
+      // Nobody would renew a lease, so a new address does not get that of its pool.
+      const attributes = { ...request.attributes, expires_at: null, ttl: null };
+      return { ...request, ...terms, attributes, otherNetworks };
     });
   });
 

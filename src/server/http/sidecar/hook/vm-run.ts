@@ -33,6 +33,7 @@ export function vmRunRequestOf(form: URLSearchParams, request: RequestedAllocati
   return {
     ...request,
     attributes: { lifetime, meta: { marks } },
+    isOfHook: false,
     start: undefined, // its lifetime says that the VM runs
     takesOver: choiceOf(form, 'take_over', ['true', 'false']) === 'true',
     wishes: { ip: undefined, mac },
