@@ -76,7 +76,6 @@ const GROUPS = {
       option: 'strategy',
       help: `How an address is chosen: ${STRATEGY_NAMES.join(', ')}`,
     },
-    // A day, so that a VM that is stopped overnight or moved to another host gets its address back.
     sticky: {
       parser: PARSERS.seconds,
       fallback: '24h',

@@ -94,8 +94,7 @@ describe('ippool setup --join', { skip: missingUpgrade() }, () => {
     await hv2.run('virsh net-define nat.xml');
     const adopt = 'ippool setup libvirt --adopt nat --join';
     const refusal = await hv2.run(`${adopt} ${await admin('host add hv2 --quiet')} 2>&1 || true`);
-    const creation =
-      'network add 10.60.0.0/24 --vrf host-hv2 --gateway 10.60.0.1 --range 10.60.0.100-10.60.0.199 --sticky 7d';
+    const creation = 'network add 10.60.0.0/24 --vrf host-hv2 --gateway 10.60.0.1 --range 10.60.0.100-10.60.0.199';
     assert.ok(refusal.includes(creation), refusal);
     await admin(creation);
     const again = `${adopt} ${await admin('host add hv2 --network lan,10.60.0.0/24 --quiet')}`;

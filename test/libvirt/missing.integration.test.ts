@@ -86,7 +86,7 @@ describe('a domain that is gone', { skip: missingHypervisor() }, () => {
     assert.doesNotMatch(before.stdout, /--sticky/);
     await site.ippool('network update 10.50.0.0/24 --sticky 0');
     const { code, stdout } = await hv1.machine.run('ippool doctor');
-    assert.match(stdout, /^ok +Addresses +in 10\.50\.0\.0\/24, [^]*ippool network update \S+ --sticky 7d/m);
+    assert.match(stdout, /^ok +Addresses +in 10\.50\.0\.0\/24, [^]*ippool network update \S+ --sticky 24h/m);
     assert.equal(code, before.code);
   });
 

@@ -184,7 +184,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const gateway = request.gateway === undefined ? { family: cidr.family, value: firstHost(cidr) } : request.gateway;
   const origin = { at: NOW, actor: 'test', request_id: 'start' };
   if (!storeOf && !pool.find('default')) {
-    for (const event of decideAddNetwork(pool, 'default', { ...request, cidr, gateway }, origin)) pool.apply(event);
+    const spec = { sticky_seconds: 0, ...request, cidr, gateway };
+    for (const event of decideAddNetwork(pool, 'default', spec, origin)) pool.apply(event);
   }
   const log: LogLine[] = [];
   const logger = {

@@ -17,7 +17,7 @@ import { type AgentSocketStatus, isOtherRelease, readAgentStatus } from '../setu
 import { withholdsHostNames } from '../setup/outdated/dnsmasq-config.ts';
 import { findPortConflict } from '../setup/dnsmasq-ports.ts';
 import { dnsmasqUnit, isDnsmasqRunning } from '../setup/dnsmasq.ts';
-import { currentCidrOf, findNetwork, STICKY_DAYS } from '../setup/networks.ts';
+import { currentCidrOf, findNetwork } from '../setup/networks.ts';
 import { Programs } from '../setup/programs.ts';
 import { bindingOf, readRecord, type SetupSegment } from '../setup/record.ts';
 import { checkBridge, checkNetworkBridge, refusedTokenProblem, repairOf } from './chain.ts';
@@ -303,13 +303,7 @@ async function checkAccess(settings: AgentSettings, server: string): Promise<Dia
 function offerSticky(network: Network | undefined): Diagnosis[] {
   if (network?.sticky_seconds !== 0) return [];
   const what = `in ${network.cidr}, a VM that is removed and defined again gets a new address`;
-  return [
-    offer(
-      'Addresses',
-      what,
-      `to let it keep its address: ippool network update ${network.id} --sticky ${STICKY_DAYS}d`,
-    ),
-  ];
+  return [offer('Addresses', what, `to let it keep its address: ippool network update ${network.id} --sticky 24h`)];
 }
 
 function checkDnsmasq(binding: Binding, status: AgentSocketStatus | undefined, repair: string): Diagnosis {

@@ -6,12 +6,8 @@ import { changeLabels, markOf } from '../../core/own-labels.ts';
 import { overlaps, parseCidr } from '../../base/net/cidr.ts';
 import { isInRanges } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
-import { DAY_SECONDS } from '../../base/time-units.ts';
 import type { SetupSegment } from './record.ts';
 import { setupRefusal, type SetupStep } from './steps.ts';
-
-/** The sticky period of the networks that setup creates: a VM that is defined again within this time gets its old address back. */
-export const STICKY_DAYS = 7;
 
 /** A segment whose VRF has not been chosen yet; see {@link placeSegment}. */
 export type NewSegment = Omit<SetupSegment, 'vrf' | 'created'>;
@@ -84,8 +80,7 @@ export function networkSetupSteps(segment: SetupSegment, existing: readonly Netw
   return withCurrentCidrs(segment, existing).networks.flatMap((request): SetupStep[] => {
     const title = `the ippool network ${request.cidr}${vrf === DEFAULT_VRF ? '' : ` in the VRF ${vrf}`}`;
     const network = findNetwork(existing, request.cidr, vrf);
-    const sticky_seconds = STICKY_DAYS * DAY_SECONDS;
-    if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add({ ...request, sticky_seconds }) }];
+    if (!network) return [{ text: `Create ${title}`, run: () => client.networks.add(request) }];
     if (network.subnet_length !== undefined) {
       throw new PoolError(
         'usage',

@@ -7,7 +7,7 @@ import { flagOf, parseWholeNumber } from './cells.ts';
 
 // Converts networks and containers with all their settings to and from CSV rows, which `export --networks` writes and `import` reads.
 
-/** How a setting is written in a cell. An empty cell means not set, 0, or false. */
+/** How a setting is written in a cell. An empty cell means the default. */
 type Kind = 'text' | 'whole' | 'flag' | 'list' | 'json';
 
 const SETTINGS: Readonly<Record<string, Kind>> = {
@@ -46,8 +46,8 @@ export function cellsOfNetwork(network: ListedNetwork): string[] {
     const field = METADATA[name];
     if (field) return formatMetadata(field.kind, value);
     if (value === undefined || value === null || value === false) return '';
-    // A quota of 0 is not the same as none.
-    if (value === 0 && !name.startsWith('max_')) return '';
+    // A container has no periods, although the API shows them as 0.
+    if (value === 0 && network.kind === 'container') return '';
     if (!Array.isArray(value)) return typeof value === 'string' ? value : JSON.stringify(value);
     return SETTINGS[name] === 'json' ? JSON.stringify(value) : value.join(',');
   });

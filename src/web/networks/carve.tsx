@@ -4,7 +4,6 @@ import { fullTitleOf } from '../../api/wording/network-title.ts';
 import { Check, counted, CurlCommand, Dialog, Dropdown, ErrorMessage, Field } from '../parts.tsx';
 import { useLoaded } from '../live.ts';
 import { ProposingForm } from '../proposals/proposing-form.tsx';
-import { NEW_STICKY_SECONDS } from '../settings/network-settings.ts';
 import { Blocks } from './blocks.tsx';
 import { useSubnet } from './subnet-fields.tsx';
 
@@ -62,7 +61,7 @@ export function Carve({ client, network: container, onClose }: FormProps) {
   const body = {
     ...(cidr === '' ? { prefix_length: length } : { cidr }),
     ...(name.trim() === '' ? {} : { name: name.trim() }),
-    ...(isContainer ? { kind: 'container' as const } : { gateway, sticky_seconds: NEW_STICKY_SECONDS, ...subnet }),
+    ...(isContainer ? { kind: 'container' as const } : { gateway, ...subnet }),
   };
   const choose = (next: number) => {
     setLength(next);

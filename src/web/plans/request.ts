@@ -1,12 +1,11 @@
 import type { PlanRequest } from '../../client/client.ts';
-import { NEW_STICKY_SECONDS } from '../settings/network-settings.ts';
 import { listOf, type Texts } from '../settings/setting.ts';
 
 const DIMENSIONS = ['region', 'environment', 'account'] as const;
 /** Leaves room in a name of 64 characters for a region, an environment, and a number. */
 const NAME_LENGTH = 32;
 
-/** Builds the request for a plan. Its networks get the gateway and the sticky period of "Add a network". */
+/** Builds the request for a plan. Its networks get the gateway of "Add a network". */
 export function planRequestOf(texts: Texts, rows: readonly Texts[]): PlanRequest {
   const { container = '', name, vrf } = texts;
   const blueprint = DIMENSIONS.flatMap((dimension) => {
@@ -19,7 +18,6 @@ export function planRequestOf(texts: Texts, rows: readonly Texts[]): PlanRequest
     purpose: purpose.trim(),
     name: typed.trim() || (suggested[index] ?? ''),
     gateway: 'first' as const,
-    sticky_seconds: NEW_STICKY_SECONDS,
     ...Object.fromEntries(
       Object.entries(numbers).flatMap(([field, text]) => (text ? [[field, Number(text)] as const] : [])),
     ),

@@ -2,6 +2,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { Client, Network } from '../../client/client.ts';
 import { formatDuration, parseDuration } from '../../base/duration.ts';
 import { parseCidr, sizeOf } from '../../base/net/cidr.ts';
+import { defaultStickySeconds, STICKY_SECONDS } from '../../base/sticky.ts';
 import { isMarkLabel } from '../../core/own-labels.ts';
 import { GrowthSteps } from '../network/growth.tsx';
 import { useSubnet } from '../networks/subnet-fields.tsx';
@@ -11,7 +12,6 @@ import { changesBetweenLabels, labelsIn } from './label-change.tsx';
 import {
   MAIN,
   NETWORK_FORM_SETTINGS,
-  NEW_STICKY_SECONDS,
   OF_CONTAINERS,
   ONLY_WHEN_NEW,
   POOL_SETTINGS,
@@ -21,7 +21,7 @@ import { PoolFields } from './pool-fields.tsx';
 import { creationBodyOf, type FormSetting, type Texts, textsOf, updateBodyOf } from './setting.ts';
 import { Folded, SettingField } from './setting-field.tsx';
 
-const STICKY = formatDuration(NEW_STICKY_SECONDS);
+const STICKY = formatDuration(STICKY_SECONDS);
 /** The settings that also appear among the subnet's fields, and are hidden elsewhere while those are shown. */
 const OF_SUBNETS: readonly string[] = ['account', 'region'];
 
@@ -43,7 +43,7 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
   // The network may change while the form is open, so remember the labels that the user began to edit.
   const shownLabels = useRef(untouched.labels);
   if (typed.labels === undefined) shownLabels.current = untouched.labels;
-  const stickyPeriod = isSticky(untouched) ? untouched.sticky_seconds : STICKY;
+  const stickyPeriod = network?.sticky_seconds ? untouched.sticky_seconds : STICKY;
   const pools = typedPools ?? network?.pools?.map((pool) => textsOf(POOL_SETTINGS, pool)) ?? [];
   const [chosenSubnet, subnetFields] = useSubnet(client, undefined, { texts, onInput: set });
   const mayRealize = subnetFields !== undefined && !isContainer && !network?.realization;
@@ -92,7 +92,7 @@ export function useNetworkFields(client: Client, network?: Network, suggested: T
         <Check
           label="Sticky addresses"
           hint="A VM that is released and returns gets its old address again, if that is still free."
-          isChecked={isSticky(texts)}
+          isChecked={isSticky(texts, network)}
           onChange={(isOn) => set({ sticky_seconds: isOn ? stickyPeriod : '0' })}
         />
       )}
@@ -135,8 +135,9 @@ function editBodyOf(settings: readonly FormSetting[], { labels, ...others }: Tex
   return { ...body, label_changes };
 }
 
-function isSticky({ sticky_seconds = '' }: Texts): boolean {
-  return (parseDuration(sticky_seconds) ?? 0) > 0;
+/** An empty period turns the setting off in an existing network, but gives a new network the default. */
+function isSticky({ sticky_seconds = '', strategy }: Texts, network: Network | undefined): boolean {
+  return (parseDuration(sticky_seconds) ?? (network ? 0 : defaultStickySeconds(strategy))) > 0;
 }
 
 function currentTexts(network: Network): Texts {
@@ -150,5 +151,5 @@ function currentTexts(network: Network): Texts {
 function defaultsFor({ cidr = '', template = '' }: Texts): Texts {
   if (template.trim() !== '') return {};
   const parsed = parseCidr(cidr.trim());
-  return { gateway: parsed && sizeOf(parsed) <= 2n ? 'none' : 'first', sticky_seconds: STICKY };
+  return { gateway: parsed && sizeOf(parsed) <= 2n ? 'none' : 'first' };
 }

@@ -1,4 +1,3 @@
-import { DAY_SECONDS } from '../../base/time-units.ts';
 import { METADATA_FIELDS, type MetadataName, TIERS } from '../../api/metadata/metadata-fields.ts';
 import type { FormSetting } from './setting.ts';
 
@@ -38,9 +37,6 @@ function metadata(name: MetadataName, label: string, example = ''): FormSetting 
   } as const;
   return { name, label, example, kind: kinds[kind] };
 }
-
-/** The sticky period of every network that the console adds. It matches the built-in network of a new installation. */
-export const NEW_STICKY_SECONDS = DAY_SECONDS;
 
 /** The settings at the top of the form, outside the collapsible sections. */
 export const MAIN = {

@@ -17,7 +17,6 @@ const DEFAULTS = {
   excluded: [],
   strategy: 'round-robin',
   cooldown: 0,
-  sticky: 0,
   policy: 'refuse',
   drain: false,
   name: undefined,
@@ -27,7 +26,8 @@ export function add(pair: Pair, id: string, command: Of<'add'>): void {
   if (pair.models.has(id)) return; // ids are made up by the service
   const cidr = CIDRS[command.cidr % CIDRS.length]!;
   const { vrf } = command;
-  const { wish, after } = wishOf(command, { ...DEFAULTS, vrf, cidr });
+  const sticky = command.strategy === 'lowest' ? 0 : 86_400;
+  const { wish, after } = wishOf(command, { ...DEFAULTS, vrf, cidr, sticky });
   const refused = refusals(pair, undefined, after);
   const { events, code } = pair.decide(() => decideAddNetwork(pair.pool, id, { ...wish, vrf, cidr }, pair.origin()));
   assert.ok(code === undefined ? refused.length === 0 : refused.includes(code), `${code} for ${refused.join()}`);

@@ -23,7 +23,7 @@ export function ownerOf(text: string): Owner {
   return { vm_id, nic };
 }
 
-/** A pool with shortcuts for its decisions and a simulated clock. The strategy is `lowest`. */
+/** A pool with shortcuts for its decisions and a simulated clock. The strategy is `lowest`, and nothing is sticky unless a test says so. */
 export class Setting {
   readonly pool = new AddressSpace();
   now = 1_000_000;
@@ -39,7 +39,8 @@ export class Setting {
     { gateway, ...wish }: Omit<NetworkSpec, 'gateway'> & { gateway?: string } = {},
   ): Network {
     const value = gateway === undefined ? undefined : parseAddress(gateway)!;
-    this.apply(decideAddNetwork(this.pool, id, { ...wish, cidr: parseCidr(cidr)!, gateway: value }, this.origin));
+    const spec = { sticky_seconds: 0, ...wish, cidr: parseCidr(cidr)!, gateway: value };
+    this.apply(decideAddNetwork(this.pool, id, spec, this.origin));
     return this.pool.network(id);
   }
 

@@ -5,7 +5,7 @@ import { type ClientTls, nodeFetch } from '../../../client/node-fetch.ts';
 import { packageVersion } from '../../../base/process/version.ts';
 import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
-import { findNetwork, STICKY_DAYS, withCurrentCidrs } from '../networks.ts';
+import { findNetwork, withCurrentCidrs } from '../networks.ts';
 import { bindingLabelOf, type SetupSegment } from '../record.ts';
 import { setupRefusal, type SetupStep } from '../steps.ts';
 import { locate, type ServiceLocation } from './locate.ts';
@@ -171,8 +171,7 @@ export class HostJoin {
  * Returns the command that creates a network. It includes the ranges, because guests with a static configuration may use other addresses.
  */
 function creationOf({ cidr, vrf, gateway, ranges, domain, dns_servers }: SetupSegment['networks'][number]): string {
-  const sticky = `${STICKY_DAYS}d`;
-  const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join(), sticky };
+  const values = { vrf, gateway, range: ranges?.join(), domain, 'dns-servers': dns_servers?.join() };
   const flags = Object.entries(values).flatMap(([name, value]) => (value ? [`--${name}`, value] : []));
   return ['ippool', 'network', 'add', cidr, ...flags].map(shellWord).join(' ');
 }

@@ -33,6 +33,7 @@ const OWN: ReadonlySet<string> = new Set([
   'tags',
   'flags',
   'retired',
+  'sticky_seconds',
   'excluded',
   'ranges',
   'pools',

@@ -1,3 +1,4 @@
+import { defaultStickySeconds } from '../../../base/sticky.ts';
 import { changeTags, MAX_TAGS, type TagsChange } from '../../own-labels.ts';
 import { type Address, BITS, formatAddress } from '../../../base/net/address.ts';
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, overlaps } from '../../../base/net/cidr.ts';
@@ -92,7 +93,11 @@ export function decideAddNetwork(
 
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);
-  const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, { excluded: [], strategy: 'round-robin' });
+  const settings = settingsOf({ ...spec, excluded }, spec.cidr, gateway, {
+    excluded: [],
+    strategy: 'round-robin',
+    sticky_seconds: defaultStickySeconds(spec.strategy),
+  });
 
   refuseSubnetConflict({ cidr: spec.cidr, gateway, settings });
   refuseInvalidEnd(spec, settings, origin);

@@ -12,10 +12,8 @@ import type { Turn } from '../../../core/engine/commit/request-order.ts';
 import { decideRelease } from '../../../core/pool/decide/release.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
 import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
-import type { PoolEvent } from '../../../core/pool/events/events.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { Network } from '../../../core/pool/network/network.ts';
-import { HOUR_MS } from '../../../base/time-units.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 import { refuseRecord } from '../../../core/engine/wording/obstacles.ts';
 import { affectedOf, type VmChanges } from './changes.ts';
@@ -25,12 +23,6 @@ import type { VmOptions } from './options.ts';
 
 /** The networks that a CNI configuration names. */
 export type AttachedNetworks = Pick<DeclaredNic, 'networks' | 'vrf' | 'pool'>;
-
-/**
- * How long a detached address is kept for its previous owner, if the network's settings do not already do that. A restart detaches the NIC
- * and attaches it again, and should get the same address.
- */
-const RESTART_MS = HOUR_MS;
 
 /** The use cases of container runtimes, which attach a VM's NIC to a network and detach it again. */
 export class Attachments {
@@ -183,7 +175,7 @@ export class Attachments {
         if (marks) return decideUpdate(network, allocation, { meta: { marks } }, origin);
         // This is no error, because the runtime would then repeat the call, and so free the address.
         if (transactions.order.isGrantedAfter(turn, located)) return [];
-        return decideRelease(network, allocation, 'released', origin).map(keptForRestart);
+        return decideRelease(network, allocation, 'released', origin);
       });
       return { events, result: undefined };
     };
@@ -208,10 +200,6 @@ function refuseFleeting({ network, allocation: { offset, attributes } }: Located
   if (!attributes.floating && attributes.expires_at === undefined) return;
   const ip = network.ipAt(offset);
   throw invalid('ipam.network', `${ip} would expire or float, which CNI cannot follow: use a pool without a TTL`);
-}
-
-function keptForRestart(event: PoolEvent): PoolEvent {
-  return event.type === 'ip_released' ? { ...event, sticky_until: event.sticky_until ?? event.at + RESTART_MS } : event;
 }
 
 function addressesOf(vm: Vm, key: string): VmAddress[] {

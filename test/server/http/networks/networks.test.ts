@@ -15,7 +15,7 @@ const DEFAULTS = {
   tags: [],
   strategy: 'round-robin',
   cooldown_seconds: 0,
-  sticky_seconds: 0,
+  sticky_seconds: 86_400,
   cooldown_policy: 'refuse',
   status: 'active',
   drain: false,
