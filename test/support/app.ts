@@ -25,6 +25,7 @@ import type { WaitingKeys } from '../../src/server/auto-tls/waiting-keys.ts';
 import type { Cluster } from '../../src/features/cluster/members/cluster.ts';
 import { Invitations } from '../../src/features/cluster/members/invitations.ts';
 import { Applier } from '../../src/core/engine/commit/applier.ts';
+import { Doubts } from '../../src/core/engine/commit/doubts.ts';
 import { Clock } from '../../src/core/engine/time/clock.ts';
 import type { Feed } from '../../src/core/engine/feed.ts';
 import { Health } from '../../src/core/engine/health.ts';
@@ -177,7 +178,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const reducers = reducersOf(pool, tokens, installation, plans, observed, records, proposalTable, hosts, roster);
   const store = storeOf?.(reducers) ?? givenStore ?? new MemoryStore();
   const feed = feedOf(store);
-  const applier = new Applier(reducers, searchOrigin);
+  const applier = new Applier(reducers, searchOrigin, new Doubts(pool, () => 0.5));
   await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
   if (!cidr) throw new Error(`${options.cidr ?? ''} is not a network`);

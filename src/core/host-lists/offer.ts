@@ -2,7 +2,7 @@
 import type { ErrorCode } from '../../base/errors.ts';
 import { GLANCE, TimeSlicer } from '../../base/timing/time-slicer.ts';
 import { foldVm } from '../../base/uuid.ts';
-import { cursorAt, SKIP_WINDOW, skipAhead } from '../pool/space/network-pools.ts';
+import { cursorAt } from '../pool/space/network-pools.ts';
 import type { SearchCursor } from '../pool/space/search-cursor.ts';
 import { staleAdvice } from './advice.ts';
 import type { FactSource } from './facts.ts';
@@ -36,9 +36,9 @@ export async function skipLostAddresses({ core, restored }: ReceivedList): Promi
     // Only the newest address of each region counts. It was restored first.
     if (!network || offset === undefined || moved.has(cursorAt(network, offset))) continue;
 
-    moved.add(cursorAt(network, offset));
-    skipAhead(network, offset);
-    if (slicer.isDue(SKIP_WINDOW)) await slicer.pause();
+    const cursor = cursorAt(network, offset);
+    moved.add(cursor);
+    cursor.doubt = { share: 1 / 4, after: offset };
   }
 }
 

@@ -6,6 +6,7 @@ import { attachedHostsOf } from '../pool/allocation/attachment-hosts.ts';
 import type { Attributes } from '../pool/allocation/attributes.ts';
 import { isStartedByScript } from '../pool/allocation/script-hosts.ts';
 import type { Network } from '../pool/network/network.ts';
+import { regionsOf } from '../pool/space/network-pools.ts';
 import { type GuestProgram, type HostReporter, type ReporterKey, reporterKeyOf, SITE_REALM } from './events.ts';
 import { isTokenRealm, tenantOfRealm, tenantRealm } from './realm.ts';
 import type { Roster } from './roster.ts';
@@ -158,6 +159,10 @@ function surveyNetwork({ roster, agents, tenants }: RosterSite, network: Network
       found.unofferedVm ||= roster.isUsedSinceRetirement(host, allocation) && !hasReporter(host);
     }
   }
+
+  // A network that was in use may have been empty only for the night. If any host reports, the wait for that host covers it.
+  const isSilentSite = roster.reporters.length === 0 && agents.all.size === 0;
+  found.address ||= isSilentSite && regionsOf(network).some(({ cursor }) => cursor.last !== undefined);
 
   return { programsByHost, lacksHost: !isServed && (found.unofferedVm || (found.address && !found.host)) };
 }

@@ -28,6 +28,9 @@ export interface StoreHealth {
   readonly progress?: ReadProgress;
 }
 
+/** The regions whose next choices may have been lost, each with the time at which that doubt ends, if it has one. */
+export type OpenDoubts = 'all' | readonly (readonly [region: string, until: number | null])[];
+
 /** Where events become durable. One conformance suite runs against every implementation. */
 export interface Store {
   /** The committed events, newest first. The history is empty until the store is open. */
@@ -38,6 +41,11 @@ export interface Store {
   readonly sharedFormat?: number;
   /** Whether a shared store is known to have lost changes, and the events that begin the wait for the hosts are not committed yet. */
   readonly hasUnrecordedLoss?: boolean;
+  /**
+   * Only a journal has this property. It passes the value from a clean stop to the next start. Any other start finds `all`, because a
+   * snapshot, a copy, and a restore look the same as a crash.
+   */
+  doubts?: OpenDoubts;
   /** A queue in which the receiver of a delivery may defer applying it. If it is absent, every delivery must be applied immediately. */
   readonly backlog?: Backlog;
   /**

@@ -11,6 +11,7 @@ import { ChangeCounts } from '../../features/ipam/reports/change-counts.ts';
 import { Clock } from '../../core/engine/time/clock.ts';
 import { Feed } from '../../core/engine/feed.ts';
 import { Health } from '../../core/engine/health.ts';
+import { Doubts } from '../../core/engine/commit/doubts.ts';
 import { SearchOrigin } from '../../core/engine/commit/search-origin.ts';
 import { Batches } from '../../core/store/batches.ts';
 import { reducersWithStates } from './reducers.ts';
@@ -40,7 +41,8 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     ? new SearchOrigin(pool, isAlone(config) ? () => 0 : Math.random)
     : undefined;
   const { reducers, ...states } = reducersWithStates(pool);
-  const applier = new Applier(reducers, searchOrigin);
+  const doubts = new Doubts(pool, Math.random);
+  const applier = new Applier(reducers, searchOrigin, doubts);
 
   const defaultNetwork = new DefaultNetwork(config, pool, { hosts: states.hosts, tenants: states.tokens.tenants });
   const accept = () => {
@@ -82,6 +84,7 @@ export async function coreParts({ config, log, fatal, origin, heap, now = () => 
     reducers,
     applier,
     searchOrigin,
+    doubts,
     defaultNetwork,
     retention,
     store,

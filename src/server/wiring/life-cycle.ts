@@ -17,7 +17,7 @@ const SWEEP_MS = 1000;
 
 /** Returns the steps that start and stop the parts of a service: `open`, `run`, `drain`, and `close`, to be called in this order. */
 export function lifeCycleOf(parts: ServiceParts) {
-  const { config, log, origin, heap, pool, states, applier, searchOrigin, defaultNetwork } = parts;
+  const { config, log, origin, heap, pool, states, applier, searchOrigin, doubts, defaultNetwork } = parts;
   const { store, cluster, node, changes, feed, health, clock, time } = parts;
   const { spans, dnsmasq, cases, limited, workers, siteDns, invitations, logLimit } = parts;
   const changeLog = log.isLevelEnabled('info') ? new ChangeLog(log, logLimit, time) : undefined;
@@ -39,6 +39,7 @@ export function lifeCycleOf(parts: ServiceParts) {
     await store.open(applier.deliverTo(receivers, store.backlog));
 
     searchOrigin?.moveAll();
+    doubts.raise(cases.hostWait.isOn ? 'all' : (store.doubts ?? []));
     clock.restart(pool.time);
     if (cluster) clock.follow(); // a cluster corrects no leases, so a record from 1970 must not hold its clock back
     logClock(log, clock, pool.time, config);
@@ -105,6 +106,7 @@ export function lifeCycleOf(parts: ServiceParts) {
     await workers.close();
     limited?.close();
     await spans?.close();
+    if (store.doubts) store.doubts = doubts.openAt(time());
     await store.close();
     await dnsmasq?.close();
     await node?.close();

@@ -4,6 +4,7 @@ import { isPoolEvent } from '../../pool/reducer.ts';
 import type { Backlog } from '../../store/backlog.ts';
 import type { Deliver, Delivered, DeliverySource } from '../../store/delivered.ts';
 import type { DomainEvent, Reducers } from '../../store/reducers.ts';
+import type { Doubts } from './doubts.ts';
 import type { SearchOrigin } from './search-origin.ts';
 
 /** The cost of applying an event; see {@link Steps}. */
@@ -21,14 +22,16 @@ export interface Receivers {
 export class Applier {
   readonly #reducers: Pick<Reducers, 'apply'>;
   readonly #searchOrigin: SearchOrigin | undefined;
+  readonly #doubts: Doubts | undefined;
   /** The event lists that were marked by {@link applyInSlices}. */
   readonly #large = new WeakSet<readonly DomainEvent[]>();
   #isEmpty = true;
 
   /** @param searchOrigin where this node searches for free addresses, if other nodes share the store */
-  constructor(reducers: Pick<Reducers, 'apply'>, searchOrigin?: SearchOrigin) {
+  constructor(reducers: Pick<Reducers, 'apply'>, searchOrigin?: SearchOrigin, doubts?: Doubts) {
     this.#reducers = reducers;
     this.#searchOrigin = searchOrigin;
+    this.#doubts = doubts;
   }
 
   /**
@@ -83,6 +86,7 @@ export class Applier {
     if (isPoolEvent(event)) this.#isEmpty = false;
     this.#reducers.apply(origin && source === 'other' && isPoolEvent(event) ? origin.adopt(event) : event);
     if (origin && isPoolEvent(event)) for (const id of addedBy(event)) origin.move(id);
+    if (source !== 'replay') this.#doubts?.notice(event);
   }
 }
 

@@ -1,4 +1,4 @@
-import { joinSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
+import { clipSpans, joinSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
 import type { Steps } from '../../../base/collections/steps.ts';
 import type { Cidr } from '../../../base/net/cidr.ts';
 import { lastAddress } from '../../../base/net/cidr.ts';
@@ -122,7 +122,12 @@ export function copyCursors(from: Network, parts: readonly Network[]): void {
   for (const to of parts) {
     const { first, last } = offsetSpanOf(from, to.cidr);
     const shift = from.origin - to.origin;
-    for (const { cursor } of regionsOf(from)) {
+    for (const { cursor, spans } of regionsOf(from)) {
+      if (cursor.doubt) {
+        const { share, until } = cursor.doubt;
+        for (const span of clipSpans(spans, first, last)) cursorAt(to, span.first + shift).doubt = { share, until };
+      }
+
       if (cursor.last === undefined || cursor.last < first || cursor.last > last) continue;
       cursorAt(to, cursor.last + shift).last = cursor.last + shift;
     }

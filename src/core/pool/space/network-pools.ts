@@ -1,4 +1,4 @@
-import { clipSpans, joinSpans, type Span, spanAt, subtractSpans } from '../../../base/collections/span.ts';
+import { joinSpans, type Span, spanAt, subtractSpans } from '../../../base/collections/span.ts';
 import { parseRange } from '../../../base/net/range.ts';
 import type { Allocation } from '../allocation/allocation.ts';
 import type { Amount, SpanContents } from '../table/amount.ts';
@@ -8,16 +8,12 @@ import type { PoolSettings } from '../network/pool-settings.ts';
 import { SearchCursor } from './search-cursor.ts';
 import type { StrategyName } from './strategy.ts';
 
-/** How many free addresses {@link skipAhead} counts at most. */
-export const SKIP_WINDOW = 4096;
-
 /** The members of a network that this file reads. */
 interface Network extends NetworkShape {
   /** The address of offset 0. */
   readonly origin: bigint;
   readonly cursor: SearchCursor;
   readonly assignable: Assignable;
-  readonly freeSpace: { next(from: bigint): bigint | undefined };
   readonly reservationIndex: { readonly fromGrowth: readonly Span[] };
   /** The network's current pools, or undefined if it has none yet. */
   readonly pools: NetworkPools | undefined;
@@ -162,24 +158,6 @@ export function strategyIn({ pools, settings }: Pick<Network, 'pools' | 'setting
 /** Returns the search cursor of the region that contains an offset. */
 export function cursorAt({ pools, cursor }: Pick<Network, 'pools' | 'cursor'>, offset: bigint): SearchCursor {
   return pools ? pools.regionAt(offset).cursor : cursor;
-}
-
-/** Makes the next round-robin search in an offset's region skip a quarter of the free addresses that it counts there. */
-export function skipAhead(network: Network, offset: bigint): void {
-  const { space } = network.assignable;
-  const region = network.pools?.regionAt(offset).spans ?? [space];
-  // The search wraps around at the end.
-  const ahead = [...clipSpans(region, offset + 1n, space.last), ...clipSpans(region, space.first, offset)];
-
-  const free: bigint[] = [];
-  for (const { first, last } of ahead) {
-    let at = network.freeSpace.next(first);
-    while (at !== undefined && at <= last && free.length < SKIP_WINDOW) {
-      free.push(at);
-      at = network.freeSpace.next(at + 1n);
-    }
-  }
-  cursorAt(network, offset).startAt(free[Math.floor(free.length / 4) - 1] ?? offset);
 }
 
 /** Returns the `pool` field for an event at this offset, or undefined if the offset is in no pool. */

@@ -1,9 +1,23 @@
 import type { Span } from '../../../base/collections/span.ts';
 
+/** Guests may have the addresses that a region would give out next; see ../decide/choice/lost-choices.ts. */
+export interface Doubt {
+  /** How much of the next choices to skip, from 0 to 1. */
+  readonly share: number;
+  /** The offset from which they are counted. The default is the stored cursor, so that two skips cannot add up to a whole round. */
+  readonly after?: bigint;
+  /** The skipped addresses that the cursor cannot pass. Undefined until they have been counted. */
+  avoided?: readonly Span[] | undefined;
+  /** When those stop being avoided, in milliseconds since 1970. A doubt without this time ends with the strategy's next allocation. */
+  until?: number | undefined;
+}
+
 /** Where the search for the next free address of a network begins. */
 export class SearchCursor {
   /** The offset that the strategy allocated last; undefined when there is none. */
   last: bigint | undefined;
+  /** No event or snapshot stores it. */
+  doubt: Doubt | undefined;
   #start: bigint | undefined;
 
   /**
@@ -23,11 +37,13 @@ export class SearchCursor {
   moveTo(offset: bigint): void {
     this.last = offset;
     this.#start = undefined;
+    if (this.doubt?.until === undefined) this.doubt = undefined;
   }
 
   /** Resets the cursor if it lies outside the span, and clears the offset from {@link startAt}. */
   keepWithin({ first, last }: Span): void {
     if (this.last !== undefined && (this.last < first || this.last > last)) this.last = undefined;
     this.#start = undefined;
+    if (this.doubt) this.doubt.avoided = undefined;
   }
 }

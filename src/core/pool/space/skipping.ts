@@ -23,3 +23,8 @@ export function amongOffsets(offsets: readonly bigint[]): FindObstacle | undefin
   if (offsets.length === 0) return undefined;
   return ({ first, last }) => offsets.find((offset) => first <= offset && offset <= last);
 }
+
+/** Returns a test that rejects whatever one of two tests rejects. */
+export function either(first: FindObstacle | undefined, second: FindObstacle | undefined): FindObstacle | undefined {
+  return first && second ? (span) => first(span) ?? second(span) : (first ?? second);
+}

@@ -5,7 +5,7 @@ import { TimeSlicer } from '../../../base/timing/time-slicer.ts';
 import { Backlog } from '../backlog.ts';
 import { Delivery, type Deliver } from '../delivered.ts';
 import type { OnBatch } from '../batches.ts';
-import type { Store, StoreHealth } from '../store.ts';
+import type { OpenDoubts, Store, StoreHealth } from '../store.ts';
 import type { DomainEvent } from '../reducers.ts';
 import { Replay } from '../replay.ts';
 import type { History } from '../history.ts';
@@ -91,6 +91,7 @@ export class Journal implements Store {
   #committed: Committed | undefined;
   readonly history: History;
   readonly backlog = new Backlog();
+  doubts: OpenDoubts = 'all';
   /** See {@link prepare}. */
   readonly #encoded = new WeakMap<readonly DomainEvent[], EncodedCommit>();
   #pending: Commit[] = [];
@@ -176,7 +177,7 @@ export class Journal implements Store {
 
     await this.#compaction?.abort();
     await using lock = this.#lock;
-    if (lock && this.#log?.isInPlace()) await noteStop(lock, this.#options.dir, this.#log.seq);
+    if (lock && this.#log?.isInPlace()) await noteStop(lock, this.#options.dir, this.#log.seq, this.doubts);
     await this.#log?.close();
   }
 
@@ -190,6 +191,7 @@ export class Journal implements Store {
 
     if (!found.last && (await isSigned(lock))) throw lostJournalError(dir);
     accept();
+    this.doubts = found.doubts;
 
     await deleteUnfinished(dir, found.contents);
     if (found.last && found.last.length > found.last.end) await endCrash(found.last, this.#options);

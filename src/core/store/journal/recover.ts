@@ -6,7 +6,8 @@ import { addEvent } from './history/byte-ranges.ts';
 import { type FolderContents, interruptedRepairError, listFolder } from './folder.ts';
 import { corruptError, FORMAT_VERSION, type JournalHeader } from './codec/format.ts';
 import { type Damage, scanJournal, type ScanSink } from './scan.ts';
-import { cutShort, lastRecordAtStop } from './last-stop.ts';
+import type { OpenDoubts } from '../store.ts';
+import { cutShort, lastStopOf } from './last-stop.ts';
 import type { LoadProgress } from './load-progress.ts';
 import { readSnapshot } from './snapshot.ts';
 
@@ -15,6 +16,7 @@ export interface Recovered {
   readonly contents: FolderContents;
   /** The journal to append to; undefined when the folder is empty. */
   readonly last: Tail | undefined;
+  readonly doubts: OpenDoubts;
   /** The size of all journals after the newest snapshot, and the size of that snapshot, in bytes. Compaction compares the two. */
   readonly journalBytes: number;
   readonly snapshotBytes: number;
@@ -71,7 +73,7 @@ export async function recover(
   const journals = contents.journals.filter(({ seq }) => seq >= base);
   const first = journals[0];
   if (!first && !snapshot && contents.journals.length === 0) {
-    return { contents, last: undefined, journalBytes: 0, snapshotBytes: 0 };
+    return { contents, last: undefined, journalBytes: 0, snapshotBytes: 0, doubts: [] };
   }
   if (first?.seq !== base) {
     const name = first?.name ?? snapshot?.name ?? dir;
@@ -136,10 +138,10 @@ export async function recover(
   }
 
   const newest = journals.at(-1) ?? first;
-  const noted = await lastRecordAtStop(newest);
+  const { seq: noted, doubts } = await lastStopOf(newest);
   if (last && last.seq < noted) throw corruptError(newest.name, last.end, 'cut', cutShort(last.seq, noted));
 
-  return { contents, last, journalBytes, snapshotBytes };
+  return { contents, last, journalBytes, snapshotBytes, doubts: last?.seq === noted ? doubts : 'all' };
 }
 
 /** Checks the header of a journal against its name and its place in the chain. */

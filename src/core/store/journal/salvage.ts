@@ -4,7 +4,7 @@ import type { DomainEvent, Reducers } from '../reducers.ts';
 import { Replay } from '../replay.ts';
 import { type JournalRecord, missingRecords, SEAL_LENGTH } from './codec/format.ts';
 import { type FolderContents, journalName, type Numbered } from './folder.ts';
-import { lastRecordAtStop } from './last-stop.ts';
+import { lastStopOf } from './last-stop.ts';
 import { readableIn, remainsOf, type Unreadable } from './readable.ts';
 import { scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -54,7 +54,7 @@ export class Salvage {
     }
     this.seq = Math.min(this.#base, journals[0]?.seq ?? Infinity);
     const last = journals.at(-1);
-    const noted = last ? await lastRecordAtStop(last) : 0;
+    const noted = last ? (await lastStopOf(last)).seq : 0;
     for (const journal of journals) {
       const end = journal === last ? await endOf(journal, noted) : Infinity;
       this.#continueAfter(journal.seq);

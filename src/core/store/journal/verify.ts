@@ -4,7 +4,7 @@ import { Replay, type Tolerated } from '../replay.ts';
 import { countsByKind } from './counts.ts';
 import { type FolderContents, interruptedRepairError, listFolder, noDataError, type Numbered } from './folder.ts';
 import { verifyHistory } from './history/verify.ts';
-import { cutShort, lastRecordAtStop } from './last-stop.ts';
+import { cutShort, lastStopOf } from './last-stop.ts';
 import { checkHeader } from './recover.ts';
 import { type ScanEnd, scanJournal } from './scan.ts';
 import { readSnapshot } from './snapshot.ts';
@@ -182,7 +182,7 @@ class Verifier {
 
     if (this.findings.some((finding) => finding.damage && finding.file === name)) return;
 
-    const noted = isLast ? await lastRecordAtStop(journal) : 0;
+    const noted = isLast ? (await lastStopOf(journal)).seq : 0;
     if (end.seq < noted) {
       this.#damage(name, end.end, 'cut', cutShort(end.seq, noted));
       return;

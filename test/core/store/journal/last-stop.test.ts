@@ -26,7 +26,7 @@ function stopAt(seq: number, flags = 'a'): Harm {
   return async (place) => {
     await writeFile(place.path('LOCK'), '1\n');
     const lock = await open(place.path('LOCK'), flags);
-    await noteStop(lock, place.dir, seq);
+    await noteStop(lock, place.dir, seq, []);
     await lock.close();
   };
 }

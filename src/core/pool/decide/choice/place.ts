@@ -4,12 +4,12 @@
  * ../../network/obstacles.ts adds what the pool does not store, such as unknown devices.
  */
 
-import { type Span } from '../../../../base/collections/span.ts';
 import type { Network } from '../../network/network.ts';
-import { amongOffsets, type FindObstacle } from '../../space/skipping.ts';
+import { amongOffsets, either, type FindObstacle } from '../../space/skipping.ts';
 import { type SearchStrategy } from '../../space/strategy.ts';
 import { demandedAddress } from './demand.ts';
 import { exhaustedError } from './exhausted.ts';
+import { skipLostChoices } from './lost-choices.ts';
 import { type ChosenOffsets, type Need } from './need.ts';
 import { formerAddress, ofFixedMac, previousAddress, reservedAddress } from './own-addresses.ts';
 import { ofPin } from './pinned.ts';
@@ -32,7 +32,7 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
   const own = assigned ?? previousAddress(network, need, now);
   const usual =
     placeIfAny(own, need) ??
-    unusedPlace(network, need, strategy) ??
+    unusedPlace(network, need, strategy, now) ??
     placeIfAny(formerAddress(network, need, now), need);
 
   // A wish that agrees with the usual choice changes nothing. Any other wish yields to a reservation, but not to the rows below it.
@@ -44,30 +44,21 @@ export function findPlace(network: Network, need: Need, strategy: SearchStrategy
   return usual;
 }
 
-/** Chooses unused addresses. It takes a presumed router's address only if no other is left. */
-function unusedPlace(network: Network, need: Need, strategy: SearchStrategy): ChosenOffsets | undefined {
-  const { router, demandedByOthers: taken = [] } = need;
-  const besideRouter =
-    router === undefined ? undefined : unobstructedPlace(network, need, strategy, [...taken, router]);
-  return besideRouter ?? unobstructedPlace(network, need, strategy, taken);
-}
+/**
+ * Chooses unused addresses. Each attempt gives up one precaution: against the choices that may have been lost, then against the obstacles
+ * that let this request pass, and last against a presumed router.
+ */
+function unusedPlace(network: Network, need: Need, strategy: SearchStrategy, now: number): ChosenOffsets | undefined {
+  const { router, obstacles, applicant, demandedByOthers: taken = [] } = need;
+  const findLost = skipLostChoices(network, need, now);
+  const findAny: FindObstacle | undefined = obstacles.isEmpty ? undefined : (span) => obstacles.findAny(span);
+  const findBlocking: FindObstacle = (span) => obstacles.blocking('choice', span, applicant)?.offset;
 
-/** Chooses addresses without any obstacle. If there are none, it accepts those whose obstacles let this request pass. */
-function unobstructedPlace(
-  network: Network,
-  need: Need,
-  strategy: SearchStrategy,
-  skipped: readonly bigint[],
-): ChosenOffsets | undefined {
-  const { obstacles, applicant } = need;
-  const findSkipped = amongOffsets(skipped);
-  if (obstacles.isEmpty) return unusedAround(network, need, strategy, findSkipped);
-
-  const around = (findObstacle: FindObstacle) =>
-    unusedAround(network, need, strategy, (span) => findSkipped?.(span) ?? findObstacle(span));
-  return (
-    around((span) => obstacles.findAny(span)) ?? around((span) => obstacles.blocking('choice', span, applicant)?.offset)
-  );
+  const beside = (skipped: readonly bigint[]) => {
+    const around = (find?: FindObstacle) => unusedAround(network, need, strategy, either(amongOffsets(skipped), find));
+    return (findLost && around(either(findLost, findAny))) ?? around(findAny) ?? (findAny && around(findBlocking));
+  };
+  return (router === undefined ? undefined : beside([...taken, router])) ?? beside(taken);
 }
 
 /** Chooses addresses that are free or may be reused, except where `findOther` finds something. */
@@ -78,7 +69,7 @@ function unusedAround(
   findOther: FindObstacle | undefined,
 ): ChosenOffsets | undefined {
   const { macChoice } = need;
-  const avoid = macChoice ? (span: Span) => macChoice.findObstacle(span) ?? findOther?.(span) : findOther;
+  const avoid = either(macChoice && ((span) => macChoice.findObstacle(span)), findOther);
   const free = freeAddress(network, need, strategy, avoid);
   if (free !== undefined) return { offset: free, last: free + need.size - 1n, requested: false };
   return placeIfAny(oldestSticky(network, need, strategy, avoid) ?? oldestCooling(network, need, avoid), need);

@@ -15,10 +15,13 @@ export function freeAddress(
   strategy: SearchStrategy,
   avoid?: FindObstacle,
 ): bigint | undefined {
+  return pickFree(network, skipping(preferredOffsets(network, need), avoid), need, strategy);
+}
+
+export function preferredOffsets(network: Network, need: Need): Searchable {
   const { sticky } = network.cooldown;
   const free = network.freeFor(need.pool);
-  const preferred = free === network.free ? sticky.preferred : skipping(free, (span) => sticky.endIn(span));
-  return pickFree(network, skipping(preferred, avoid), need, strategy);
+  return free === network.free ? sticky.preferred : skipping(free, (span) => sticky.endIn(span));
 }
 
 /** Returns the sticky address that has been free longest. A range begins there, and a prefix contains it, or else they go wherever they fit. */
