@@ -108,6 +108,8 @@ const ROWS = {
     previous: 'nobody',
     is: () => 'an address of the machine that runs ippool',
   },
+  // The hook may run in a VM, which still gets its own address back.
+  hypervisor: { choice: 'nobody', is: () => "the address from which a hypervisor's hook calls" },
   // The reservation is not committed yet.
   imported_reservation: { choice: 'nobody', is: () => 'reserved by this import' },
   // The sighting is old or doubtful, so ippool only prefers other addresses.

@@ -1,7 +1,9 @@
 // Lists everything that keeps an address from VMs besides the pool's own state. A new source is a line here.
 import type { Address } from '../base/net/address.ts';
-import { contains } from '../base/net/cidr.ts';
+import { type Cidr, contains } from '../base/net/cidr.ts';
 import { DEFAULT_VRF } from '../base/net/vrf.ts';
+import type { ObstacleKind } from '../base/obstacle-kinds.ts';
+import type { HookCallers } from '../core/hook/callers.ts';
 import type { HostWait } from '../core/host-lists/host-wait.ts';
 import type { ListMemory } from '../core/host-lists/memory.ts';
 import { listedObstacles } from '../core/host-lists/withheld.ts';
@@ -21,6 +23,7 @@ export interface SiteDevices {
 }
 
 interface ObstacleParts {
+  readonly hookCallers: HookCallers;
   readonly hosts: HostTable;
   readonly hostWait: HostWait;
   readonly listMemory: ListMemory;
@@ -28,11 +31,13 @@ interface ObstacleParts {
   readonly siteDevices: SiteDevices | undefined;
 }
 
-export function obstaclesOf({ hosts, hostWait, listMemory, observed, siteDevices }: ObstacleParts): Obstacles {
+export function obstaclesOf(parts: ObstacleParts): Obstacles {
+  const { hookCallers, hosts, hostWait, listMemory, observed, siteDevices } = parts;
   // Static addresses come first, because the statistics count them as allocated, whatever else is there.
   const sources = [
     staticObstacles(hosts),
-    serverObstacles(siteDevices),
+    machineObstacles('server', () => siteDevices?.serverAddresses()),
+    machineObstacles('hypervisor', () => hookCallers.addresses()),
     listedObstacles(listMemory, hostWait.site.roster),
     disputeObstacles(hosts),
     observed,
@@ -47,22 +52,29 @@ export function obstaclesOf({ hosts, hostWait, listMemory, observed, siteDevices
   });
 }
 
-/** The addresses of ippool's own machine. Another VRF may use the same addresses for other devices. */
-function serverObstacles(devices: SiteDevices | undefined): ObstacleSource {
-  const addresses = () => devices?.serverAddresses() ?? [];
+/**
+ * The addresses of machines that are no VMs. Another VRF may use the same addresses for other devices.
+ *
+ * @param addressesNow returns the same array until the addresses change
+ */
+function machineObstacles(kind: ObstacleKind, addressesNow: () => readonly Address[] | undefined): ObstacleSource {
+  const byList = new WeakMap<readonly Address[], { version: string; byCidr: WeakMap<Cidr, Address[]> }>();
+  const known = (all: readonly Address[]) =>
+    byList.getOrInsertComputed(all, () => ({ version: all.map(({ value }) => value).join(), byCidr: new WeakMap() }));
+
   return {
-    kinds: ['server'],
+    kinds: [kind],
     get version() {
-      return addresses()
-        .map(({ value }) => value)
-        .join();
+      return known(addressesNow() ?? []).version;
     },
     in({ vrf, cidr, origin }) {
-      const own = vrf === DEFAULT_VRF ? addresses().filter((address) => contains(cidr, address)) : [];
+      const all = addressesNow();
+      if (!all?.length || vrf !== DEFAULT_VRF) return undefined;
+      const own = known(all).byCidr.getOrInsertComputed(cidr, () => all.filter((address) => contains(cidr, address)));
       if (own.length === 0) return undefined;
 
-      const all = own.map(({ value }) => ({ kind: 'server', offset: value - origin }) as const);
-      return { within: ({ first, last }) => all.filter(({ offset }) => first <= offset && offset <= last) };
+      const found = own.map(({ value }) => ({ kind, offset: value - origin }));
+      return { within: ({ first, last }) => found.filter(({ offset }) => first <= offset && offset <= last) };
     },
   };
 }

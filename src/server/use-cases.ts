@@ -63,6 +63,7 @@ import { Quotas } from '../core/engine/limits/quotas.ts';
 import type { Proposing } from '../features/clouds/service/realization/realizations.ts';
 import { RealizationGuard } from '../features/clouds/service/realization/guard.ts';
 import { HookAllocations } from '../core/hook/allocations.ts';
+import { HookCallers } from '../core/hook/callers.ts';
 import { Hooks } from '../core/hook/hooks.ts';
 import { HookReleases } from '../core/hook/releases.ts';
 import { HostLists } from '../core/host-lists/host-lists.ts';
@@ -154,6 +155,7 @@ export interface UseCases extends CloudUseCases, SightingUseCases, VmUseCases, H
   readonly attachmentFolders: AttachmentFolders;
   readonly hookAllocations: HookAllocations;
   readonly hookReleases: HookReleases;
+  readonly hookCallers: HookCallers;
   readonly imports: Imports;
   readonly exports: Exports;
   readonly backups: Backups;
@@ -300,7 +302,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
   );
   const listMemory = new ListMemory(now, heapLimit);
   const { observedObstacles } = sightingCases;
+  const hookCallers = new HookCallers();
   const obstacles = obstaclesOf({
+    hookCallers,
     hosts,
     hostWait,
     listMemory,
@@ -415,8 +419,9 @@ export function useCases(options: UseCasesOptions): UseCases & BackgroundTasks &
     hostLists,
     hostWait,
     hooks,
-    attachmentFolders: new AttachmentFolders(vmOptions, hooks, hostLists),
+    attachmentFolders: new AttachmentFolders(vmOptions, hooks, hostLists, vmCases.attachments),
     hookAllocations: new HookAllocations(core, allocations),
+    hookCallers,
     hookReleases: new HookReleases(core, hostNotes, hostWait),
     counters,
     guestWarnings,

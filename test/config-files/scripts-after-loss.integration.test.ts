@@ -332,6 +332,27 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     });
   });
 
+  it('a reboot ends the containers of its own machine, and spares those that have started again', async () => {
+    await run('cat /proc/sys/kernel/random/uuid > boot; echo clone > machine');
+    const under = (...mounts: string[]) => ({
+      plugin: `unshare --mount sh -ec '${mounts.map((each) => `mount --bind ${each}; `).join('')}cni'`,
+    });
+    const boot = 'boot /proc/sys/kernel/random/boot_id';
+    const id = await run(
+      'ls /sys/class/dmi/id/product_uuid 2> /dev/null || { touch /etc/machine-id; ls /etc/machine-id; }',
+    );
+    await run('test -s /etc/machine-id || echo original > /etc/machine-id');
+    for (const name of ['restarts', 'gone', 'also-gone']) await cni('ADD', 'hv1', name);
+    await cni('ADD', 'hv2', 'far');
+    const before = await owners();
+
+    await cni('STATUS', 'hv1', '', under(boot, `machine ${id}`));
+    assert.deepEqual(await owners(), before);
+
+    const started = await Promise.all(['restarts', 'new'].map((name) => cni('ADD', 'hv1', name, under(boot))));
+    assert.deepEqual(await owners(), [`far ${ip(5)}`, `new ${started[1]}`, `restarts ${started[0]}`]);
+  });
+
   it('a folder that cannot be used causes a warning, and stops no guest', async () => {
     await run('touch /var/lib/cni /var/lib/ippool-vm-run');
     assert.equal(await cni('ADD', 'hv1', 'container'), ip(2));

@@ -1,6 +1,8 @@
 // Writes the notes that hosts keep, and begins a wait if a note that comes back proves a loss. ../roster/note.ts has their format.
+import { finish } from '../../base/collections/steps.ts';
 import { MAX_NAMES_LENGTH } from '../../base/short-notes.ts';
 import { HOUR_MS } from '../../base/time-units.ts';
+import { TimeSlicer } from '../../base/timing/time-slicer.ts';
 import type { Core } from '../engine/core.ts';
 import { newId } from '../engine/id.ts';
 import { realmOf } from '../engine/scope/caller-realm.ts';
@@ -63,6 +65,7 @@ export class HostNotes {
   readonly #reported = new Set<string>();
   /** Finding these takes a pass over all allocations, so it is done once. Later hosts join by calling. */
   #inferred: readonly InferredReporter[] | undefined;
+  #surveyed: Promise<void> | undefined;
   /** The candidates of each realm, and the reporters in each host's note. */
   #cache = { key: '', byRealm: new Map<string, Candidates>(), byHost: new Map<string, string>() };
 
@@ -96,6 +99,15 @@ export class HostNotes {
    */
   async tryToBeginRun(): Promise<void> {
     if (!this.#hasBegun && !this.#options.isVolatile) await this.#core.changes.optionally(() => this.#beginRun());
+    if (!this.#inferred) await (this.#surveyed ??= this.#survey());
+  }
+
+  /** Makes the passes over all allocations that a host's first call needs, and lets other requests run meanwhile. */
+  async #survey(): Promise<void> {
+    const { site } = this.#options.wait;
+    const slicer = new TimeSlicer();
+    await slicer.run(site.pool.onHost('', 0));
+    this.#inferred = (await slicer.run(surveyAllocations(site))).inferred;
   }
 
   /** Returns the note that a host should keep from now on. */
@@ -190,7 +202,7 @@ export class HostNotes {
   /** Returns the reporters that a loss must await, as far as a realm may know them. */
   #toAwait(realm: string): Candidates {
     const { site } = this.#options.wait;
-    this.#inferred ??= surveyAllocations(site).inferred;
+    this.#inferred ??= finish(surveyAllocations(site)).inferred;
 
     // An agent may have joined since the survey, and then answers for the allocations of its host.
     const inferred = this.#inferred.filter(

@@ -1,4 +1,5 @@
 // Decides whom to await after a loss.
+import { finish } from '../../base/collections/steps.ts';
 import {
   type HostReporter,
   type ReporterFacts,
@@ -29,7 +30,7 @@ export interface NoticedLoss {
 export function decideLoss(site: RosterSite, loss: NoticedLoss, origin: RosterOrigin): RosterEvent[] {
   const { roster } = site;
   const { realm, generation = 0, noted = [], hasReported = () => false } = loss;
-  const { inferred, unoffered } = surveyAllocations(site, realm);
+  const { inferred, unoffered } = finish(surveyAllocations(site, realm));
   const isInRealm = (reporter: NotedReporter) => realm === SITE_REALM || reporter.realm === realm;
 
   // A later entry replaces an earlier one, so what the data knows about a reporter comes last.

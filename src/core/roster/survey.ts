@@ -1,4 +1,5 @@
 // Finds out who may have addresses that a loss would take from the data.
+import type { Steps } from '../../base/collections/steps.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import type { TenantTable } from '../access/tenant-table.ts';
 import type { AddressSpace } from '../pool/address-space.ts';
@@ -13,6 +14,8 @@ import type { Roster } from './roster.ts';
 
 /** A host that has had no address for this long is not awaited. */
 const IDLE_MS = 30 * DAY_MS;
+/** The cost of reading an allocation, in the steps of a time slicer. */
+const READ = 16;
 
 /** The hosts that run an agent. They register their VMs again by themselves. */
 export interface KnownAgents {
@@ -88,15 +91,15 @@ export function holdsAddresses(pool: AddressSpace, { name, program }: Pick<Repor
 }
 
 /** Reads every allocation of a realm. */
-export function surveyAllocations(site: RosterSite, within = SITE_REALM): AllocationSurvey {
+export function* surveyAllocations(site: RosterSite, within = SITE_REALM): Steps<AllocationSurvey> {
   const inferred = new Map<string, InferredReporter>();
   const unoffered: string[] = [];
 
-  for (const network of site.pool.networks) {
+  for (const network of [...site.pool.networks]) {
     const realm = tenantRealm(site.tenants.nameOf(network));
     if (within !== SITE_REALM && realm !== within) continue;
 
-    const { programsByHost, lacksHost } = surveyNetwork(site, network);
+    const { programsByHost, lacksHost } = yield* surveyNetwork(site, network);
     if (lacksHost) unoffered.push(network.id);
     for (const [name, programs] of programsByHost) {
       for (const program of programs) {
@@ -130,7 +133,7 @@ export function coversReporter(
   return isTokenRealm(realm) && reporter.networks?.every((id) => networks?.includes(id)) === true;
 }
 
-function surveyNetwork({ roster, agents, tenants }: RosterSite, network: Network) {
+function* surveyNetwork({ roster, agents, tenants }: RosterSite, network: Network) {
   const isServed = agents.isServed(network.id);
   const tenant = tenants.nameOf(network);
   const programsByHost = new Map<string, Set<GuestProgram>>();
@@ -142,6 +145,7 @@ function surveyNetwork({ roster, agents, tenants }: RosterSite, network: Network
     roster.ofHost(host).some(({ realm }) => (tenantOfRealm(realm) ?? tenant) === tenant);
 
   for (const allocation of network.allocations()) {
+    yield READ;
     const { vm_id, attributes } = allocation;
     const { host, floating } = attributes;
     const attached = attachedHostsOf(attributes.meta);

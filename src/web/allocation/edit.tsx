@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Client, NetworkAllocation } from '../../client/client.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
+import { renamingHintOf } from '../allocations/name.tsx';
 import { CurlCommand, Dialog, Field } from '../parts.tsx';
 import { formatAllocation } from '../allocations/addresses.ts';
 import { changesBetweenLabels, LABELS_SETTING, labelsIn } from '../settings/label-change.tsx';
@@ -48,7 +49,13 @@ export function EditAllocation({ client, allocation, onClose }: AllocationFormPr
       onClose={onClose}
       onSubmit={() => client.allocations.update(id, body)}
     >
-      <Field label="Name" value={hostname} onInput={setHostname} placeholder="web-1.example.net" />
+      <Field
+        label="Name"
+        value={hostname}
+        onInput={setHostname}
+        placeholder="web-1.example.net"
+        hint={renamingHintOf(allocation.host, before.hostname, hostname)}
+      />
       <Field
         label="MAC"
         value={mac}

@@ -30,3 +30,13 @@ export function AllocationDescription({ allocation }: { readonly allocation: Nam
   if (description === '' || description === allocationNameOf(allocation)) return null;
   return <small class="below">{description}</small>;
 }
+
+/** Returns the hint below the field for a host name, once that has changed. */
+export function renamingHintOf(
+  host: string | null | undefined,
+  before: string | null,
+  after: string,
+): string | undefined {
+  if (!host || after === (before ?? '')) return undefined;
+  return `If ${host} names this VM when it starts it, that name replaces this one. Rename the VM there too.`;
+}

@@ -28,13 +28,12 @@ export function ownerLockKey(network: Network, owner: Owner, offset?: bigint): L
 
 /** Returns the lock key of a VM that may have no allocation yet. */
 export function vmLockKey(vmId: string): LockKey {
-  return `\0${foldCapitals(vmId)}\0`;
+  return `\0${foldCapitals(vmId)}`;
 }
 
 /** All owners with one VM's ID share a lock, so that the VM's changes are decided one after another, in whichever network. */
 function lockOf(key: LockKey): string {
-  const start = key.indexOf('\0') + 1;
-  return key.slice(start, key.indexOf('\0', start)) || key;
+  return key.split('\0', 2)[1] || key;
 }
 
 /** Returns the allocations that a lock key refers to in a network. Old data may have several, whose UUIDs differ only in letter case. */

@@ -9,12 +9,13 @@ import type { HookCall, HookOrders } from '../../../core/hook/call.ts';
 import { doubtfulFiles } from '../../../core/hook/doubts.ts';
 import { CONTENT_COST, HookFolder, NAME_COST, type SavedFile } from '../../../core/hook/folder.ts';
 import type { Hooks } from '../../../core/hook/hooks.ts';
-import { recordOf } from '../../../core/hook/records.ts';
+import { isSaved, recordOf } from '../../../core/hook/records.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import { type Labeled, markOf } from '../../../core/own-labels.ts';
 import { attachmentsOn } from '../../../core/pool/allocation/attachment-hosts.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { decideUpdate } from '../../../core/pool/decide/update.ts';
+import type { Attachments } from './attachments.ts';
 import { affectedOf } from './changes.ts';
 import type { VmOptions } from './options.ts';
 
@@ -23,11 +24,13 @@ export class AttachmentFolders {
   readonly #options: VmOptions;
   readonly #hooks: Hooks;
   readonly #hostLists: HostLists;
+  readonly #attachments: Attachments;
 
-  constructor(options: VmOptions, hooks: Hooks, hostLists: HostLists) {
+  constructor(options: VmOptions, hooks: Hooks, hostLists: HostLists, attachments: Attachments) {
     this.#options = options;
     this.#hooks = hooks;
     this.#hostLists = hostLists;
+    this.#attachments = attachments;
   }
 
   /** Brings back the host's lost addresses, and then attaches. @throws PoolError as {@link Hooks.start} */
@@ -114,8 +117,25 @@ export class AttachmentFolders {
     if (folder.files.length > 0 && !folder.files.some(({ name }) => call.isSent(name))) {
       if (isAwaited || (await doubtfulFiles(this.#options, scope, folder)).length > 0) return undefined;
     }
-    if (isAwaited) for (const file of folder.files) await this.#reattach(scope, folder, file);
+    const { outdated = [], current = [] } = Object.groupBy(folder.files, (file) =>
+      file.isOutdated ? 'outdated' : 'current',
+    );
+    await Promise.all(outdated.map((file) => this.#endWithBoot(scope, folder, file)));
+    if (isAwaited) for (const file of current) await this.#reattach(scope, folder, file);
     return folder;
+  }
+
+  /**
+   * No container outlasts its host's boot. Only the very allocation ends, because a parallel call may have attached that container again.
+   * A cloned disk has the files of another machine, whose containers may still run.
+   */
+  #endWithBoot(scope: Scope, folder: HookFolder, file: SavedFile): Promise<void> {
+    return this.#attachments.collectOf(scope, file.vmId, (key) => {
+      const record = this.#recordOf(scope, file);
+      if (!record || !file.address || !isSaved(file.address, record)) return false;
+      const isOwn = markOf(record.allocation.attributes.meta, 'machine') === folder.call.machine;
+      return isOwn && this.#recorded(scope, folder, file).has(key);
+    });
   }
 
   /**

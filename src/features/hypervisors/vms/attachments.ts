@@ -98,6 +98,11 @@ export class Attachments {
     });
   }
 
+  /** Detaches the stale attachments of one VM. */
+  collectOf(scope: Scope, vmId: string, isStale: (key: string) => boolean): Promise<void> {
+    return this.#options.transactions.order.runRelease((turn) => this.#detach(scope, turn, vmId, isStale));
+  }
+
   /** @throws PoolError `allocation_not_found` */
   async addresses(scope: Scope, reference: AttachmentReference): Promise<VmAddress[]> {
     const { key, description } = reference;

@@ -3,6 +3,7 @@ import type { Client, Vm } from '../../../client/client.ts';
 import { dnsName } from '../../../base/net/host-name.ts';
 import { useHosts } from '../../hypervisors/use-hosts.ts';
 import { useLoaded } from '../../live.ts';
+import { renamingHintOf } from '../../allocations/name.tsx';
 import { CurlCommand, Dialog, ErrorMessage, Field, STAY_OPEN } from '../../parts.tsx';
 import { linkTo } from '../../route.ts';
 import { ConfirmRisks, HostField } from '../host-fields.tsx';
@@ -102,6 +103,7 @@ export function VmDialog({ client, vm: latest, vrf, onClose }: VmDialogProps) {
             label="Host name"
             value={draft.hostname}
             onInput={(hostname) => change({ hostname })}
+            hint={vm && renamingHintOf(vm.host, vm.hostname, draft.hostname)}
           />
           <HostField {...place} label="Hypervisor" value={draft.host} onInput={(host) => change({ host })} />
           <Field

@@ -1,3 +1,4 @@
+import type { Context } from 'koa';
 import type { HOOK_OPERATIONS } from '../../../../api/operations/hook.ts';
 import { vmIdField } from '../../../../api/validation/fields.ts';
 import { KeyedQueues } from '../../../../base/timing/keyed-queues.ts';
@@ -7,6 +8,8 @@ import { invalidAddressError } from '../../../../core/allocations/allocations.ts
 import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { PENDING, vmOfFile } from '../../../../core/hook/file-name.ts';
 import type { HookAllocations } from '../../../../core/hook/allocations.ts';
+import type { HookCall } from '../../../../core/hook/call.ts';
+import type { HookCallers } from '../../../../core/hook/callers.ts';
 import type { Hooks } from '../../../../core/hook/hooks.ts';
 import { hookRefusalOf } from '../../../../core/hook/messages.ts';
 import type { HookReleases } from '../../../../core/hook/releases.ts';
@@ -14,6 +17,7 @@ import type { SightingUseCases } from '../../../../features/hypervisors/sighting
 import { scopeOf } from '../../access.ts';
 import type { Handlers } from '../../endpoints.ts';
 import type { HttpLog } from '../../error-handler.ts';
+import { parsePeer } from '../../limits/client-address.ts';
 import { SameMacs } from '../../same-macs.ts';
 import { warnOfObstacles } from '../../obstacle-warning.ts';
 import { Views } from '../../views/view.ts';
@@ -26,11 +30,12 @@ interface Services extends Pick<SightingUseCases, 'observedObstacles'> {
   readonly hooks: Hooks;
   readonly hookAllocations: HookAllocations;
   readonly hookReleases: HookReleases;
+  readonly hookCallers: HookCallers;
 }
 
 /** The handlers of config/vm-hook.sh and config/vm-run.sh. */
 export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof HOOK_OPERATIONS> {
-  const { hooks, hookAllocations, hookReleases, observedObstacles } = services;
+  const { hooks, hookAllocations, hookReleases, hookCallers, observedObstacles } = services;
   const view = new Views();
 
   const queues = new KeyedQueues();
@@ -38,8 +43,16 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
   const inTurn = <T>({ tenant = '' }: Scope, vmId: string, run: () => Promise<T>): Promise<T> =>
     queues.run(`${tenant} ${foldVm(vmId)}`, run);
 
-  async function start(scope: Scope, body: string, form: URLSearchParams) {
+  async function readCall(ctx: Context, body: string, form?: URLSearchParams): Promise<HookCall> {
     const call = await readHookCall(body, form);
+    const { tenant = '', host = call.host } = scopeOf(ctx);
+    hookCallers.note(`${tenant} ${host}`, parsePeer(ctx.socket.remoteAddress ?? ''));
+    return call;
+  }
+
+  async function start(ctx: Context, body: string, form: URLSearchParams) {
+    const scope = scopeOf(ctx);
+    const call = await readCall(ctx, body, form);
     const { requests, ...vm } = vmStartOf(form, call);
     const wanted = call.program === 'vm-run' ? requests.map((each) => vmRunRequestOf(form, each)) : requests;
     const allocate = async () => {
@@ -56,7 +69,7 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
       const scope = scopeOf(ctx);
       const form = hookFormOf(body);
       const { call, vm, results, ...orders } = await inTurn(scope, form.get('vm_id') ?? '', () =>
-        start(scope, body, form),
+        start(ctx, body, form),
       );
 
       warnOfObstacles(ctx, observedObstacles, results);
@@ -72,7 +85,7 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
     },
 
     'POST /api/v1/hook/offer': async (ctx, { body }) => {
-      respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), await readHookCall(body)));
+      respondOrders(ctx, view, await hooks.offer(scopeOf(ctx), await readCall(ctx, body)));
     },
 
     'DELETE /api/v1/hook/release': async (ctx, { query }) => {
