@@ -341,9 +341,14 @@ describe('bench', { concurrency: 2 }, () => {
   it('the benchmark compares a start through the generic hook with a bare curl', async () => {
     const { code, stdout, stderr } = await bench('hook', '--quick', '--markdown');
     assert.equal(code, 0, stderr);
-    const callers = ['curl', 'vm-hook.sh, dash', 'vm-hook.sh, bash'];
+    const callers = ['curl', 'vm-hook.sh, dash', 'vm-hook.sh, bash', 'vm-hook.sh, libvirt'];
     const rows = [0, 4].flatMap((saved) => callers.map((caller) => `${caller} ${saved}`));
     assertTable(stdout, { heading: 'CPU time of a start', rows, columns: 5, names: 2 });
+    assertTable(stdout, {
+      heading: 'Parallel calls',
+      rows: ['5 releases', '2 starts after 5 failed releases'],
+      columns: 3,
+    });
   });
 
   it("the benchmark of ippool's resource usage produces a value for every row of its table", async () => {

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
@@ -8,10 +8,15 @@ import { cpuMicroseconds } from '../machine.ts';
 import { Servers } from '../servers.ts';
 import { formatSpread, spreadOf } from '../spread.ts';
 import type { Suite } from '../suite.ts';
+import { type Burst, measureBursts } from './bursts.ts';
+import { childrenMsIn } from './times.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
 const CURL = `curl --silent --fail --header 'Content-Type: application/json' \
   --data '{"vm_id":"'"$id"'","hostname":"web"}' "$IPPOOL_URL/api/v1/ip/allocate"`;
+/** The calls with which libvirt starts a defined domain. */
+const LIBVIRT = `for operation in prepare start started; do
+  dash "$ROOT/config/vm-hook.sh" "$id" $operation begin - <"$IPPOOL_DOMAIN_DIR/$id.xml" || exit; done`;
 const SHELLS = ['dash', 'bash'];
 
 /** Milliseconds of CPU for one start. */
@@ -30,12 +35,12 @@ interface Row {
 /** A checkout's server, and a host on which that checkout's hook has saved some responses. */
 interface Site {
   readonly pid: number;
-  readonly env: NodeJS.ProcessEnv & { readonly IPPOOL_RUN_DIR: string };
+  readonly env: NodeJS.ProcessEnv & { readonly IPPOOL_RUN_DIR: string; readonly IPPOOL_DOMAIN_DIR: string };
   readonly saved: number;
 }
 
 /** What a start through config/vm-hook.sh costs, relative to a bare curl. */
-export const hook: Suite<readonly Row[]> = {
+export const hook: Suite<{ readonly rows: readonly Row[]; readonly bursts: readonly Burst[] }> = {
   async measure({ folder, rounds, quick, against }, progress) {
     const servers = new Servers(folder);
     const runDirs = mkdtempSync(join(ramdir(), 'ippool-hook-'));
@@ -50,14 +55,21 @@ export const hook: Suite<readonly Row[]> = {
         const other = against ? await prepare(servers, against, runDirs, saved) : undefined;
         rows.push(...(await compare(own, other, { rounds, turns: quick ? 2 : 40 })));
       }
-      return rows;
+
+      progress('parallel calls');
+      const bursts: Burst[] = [];
+      for (const root of against ? [ROOT, against] : [ROOT]) {
+        const { env } = await prepare(servers, root, runDirs, 0);
+        bursts.push(...(await measureBursts(env, root === ROOT ? '' : ', --against', quick ? 5 : 50)));
+      }
+      return { rows, bursts };
     } finally {
       servers.close();
       process.off('exit', removeRunDirs);
       removeRunDirs();
     }
   },
-  tables: (rows) => [
+  tables: ({ rows, bursts }) => [
     {
       title: 'CPU time of a start',
       head: ['caller', 'saved responses', 'host, ms', 'server, ms', 'host ÷ curl'],
@@ -70,6 +82,11 @@ export const hook: Suite<readonly Row[]> = {
       ]),
       notes: ['Each start is for a VM that has its address, so the server writes nothing. The responses are in RAM.'],
     },
+    {
+      title: 'Parallel calls',
+      head: ['calls', 'requests for each', 'host, ms for each'],
+      rows: bursts.map(({ name, requests, host }) => [name, requests.toFixed(2), host.toFixed(1)]),
+    },
   ],
 };
 
@@ -80,16 +97,25 @@ async function prepare(servers: Servers, root: string, runDirs: string, saved: n
     ROOT: root,
     IPPOOL_URL: url,
     IPPOOL_RUN_DIR: mkdtempSync(join(runDirs, 'run-')),
+    IPPOOL_DOMAIN_DIR: mkdtempSync(join(runDirs, 'qemu-')),
   };
   const site = { pid, env, saved };
-  for (let number = 0; number < Math.max(saved, 1); number++) await startVm(site, hookUnder('sh'), number);
+  for (let number = 0; number < Math.max(saved, 1); number++) {
+    writeFileSync(
+      join(env.IPPOOL_DOMAIN_DIR, `${idOf(number)}.xml`),
+      `<domain>\n<uuid>${idOf(number)}</uuid>\n</domain>\n`,
+    );
+    await startVm(site, LIBVIRT, number);
+  }
   return site;
 }
 
 /** In each round, the callers take turns with single starts, so that a change of the machine's speed affects all of them. */
 async function compare(own: Site, other: Site | undefined, size: { rounds: number; turns: number }): Promise<Row[]> {
-  const hooksOf = (site: Site, suffix = '') =>
-    SHELLS.map((shell) => ({ name: `vm-hook.sh${suffix}, ${shell}`, site, call: hookUnder(shell) }));
+  const hooksOf = (site: Site, suffix = '') => [
+    ...SHELLS.map((shell) => ({ name: `vm-hook.sh${suffix}, ${shell}`, site, call: hookUnder(shell) })),
+    { name: `vm-hook.sh${suffix}, libvirt`, site, call: LIBVIRT },
+  ];
   const callers = [
     { name: 'curl', site: own, call: CURL },
     ...hooksOf(own),
@@ -111,6 +137,10 @@ async function compare(own: Site, other: Site | undefined, size: { rounds: numbe
   return rows;
 }
 
+function idOf(number: number): string {
+  return `0b2f4a0e-1c5d-4e7a-9f3b-${String(number).padStart(12, '0')}`;
+}
+
 function hookUnder(shell: string): string {
   return `${shell} "$ROOT/config/vm-hook.sh" start "$id" web`;
 }
@@ -119,7 +149,7 @@ function hookUnder(shell: string): string {
 async function startVm({ pid, env, saved }: Site, call: string, number: number): Promise<Cost> {
   if (saved === 0) removeResponses(env.IPPOOL_RUN_DIR);
 
-  const id = `0b2f4a0e-1c5d-4e7a-9f3b-${String(number).padStart(12, '0')}`;
+  const id = idOf(number);
   const before = cpuMicroseconds(pid);
   const { stdout } = await promisify(execFile)('bash', ['--norc', '-c', `${call} >/dev/null && times`], {
     env: { ...env, id },
@@ -132,10 +162,4 @@ function removeResponses(runDir: string): void {
   for (const name of readdirSync(runDir, { recursive: true, encoding: 'utf8' })) {
     if (name.endsWith('.json')) rmSync(join(runDir, name));
   }
-}
-
-/** The second line of `times` has the user and system time of the shell's children, such as `0m1.250s 0m0.310s`. */
-function childrenMsIn(times: string): number {
-  const parts = times.split('\n')[1].matchAll(/(\d+)m([\d.]+)s/g);
-  return [...parts].reduce((sum, [, minutes, seconds]) => sum + 60_000 * Number(minutes) + 1000 * Number(seconds), 0);
 }
