@@ -13,8 +13,7 @@ describe('two libvirt hosts with the generic hook', { skip: missingHypervisor() 
       await host.run(
         `echo export IPPOOL_URL=${SERVER} > /etc/ippool-hook.env; ${PACKAGE}/config/hook-host.sh install libvirt`,
       );
-      await host.run('kill $(cat /run/libvirtd.pid)');
-      await host.machine.until('! test -e /run/libvirtd.pid');
+      await host.run('pid=$(cat /run/libvirtd.pid); kill $pid; while kill -0 $pid; do sleep 0.1; done');
       await host.startLibvirtd();
     }
   });

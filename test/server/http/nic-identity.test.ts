@@ -27,7 +27,7 @@ async function startSite() {
     hook,
     start: async (nic = '', mac = '') => (await hook({ nic, mac }))[0],
     libvirt: (release: string, [mac = '', ...later]: readonly string[]) => hook({ release, mac }, later),
-    stop: () => site.remove('/ip/release/web?network=*').expect(200),
+    stop: () => site.remove('/hook/release?host=hv1&vm_id=web&command=stop&saved=').expect(200),
     ask: async (fields: object) =>
       octetOf((await site.post('/allocations', { network: 'lan', vm_id: 'web', ...fields })).body.ip),
     /** Imports rows as release 1.2.0 did, without marks. */
