@@ -72,7 +72,9 @@ export function decideAdopt(
   const detached = isSameVm(vm_id, owner.vm_id)
     ? {}
     : { running_since: null, epoch: null, linked_uuid: null, meta: { marks: DETACHED } };
-  const place = { host: report?.host ?? attributes.host ?? null, migrating_to: attributes.migrating_to ?? null };
+  // A fixed address keeps its host, so that the host's token can start the new owner.
+  const { host = allocation.attributes.floating || attributes.floating ? null : undefined } = attributes;
+  const place = { host: report?.host ?? host, migrating_to: attributes.migrating_to ?? null };
   const change = { ...attributes, ...VM_EXISTS, ...place, lifetime: null };
   const after = merge(merge(undeclared, detached), change);
 
