@@ -258,12 +258,12 @@ export class VmChanges {
       slots,
     });
 
-    for (const located of superseded) draft.release(located);
-    for (const located of existing) {
-      if (slots.some(({ current }) => current && isSameAllocation(current, located))) continue;
-      if (releasable.includes(located)) draft.release(located);
-      else draft.leave(located);
-    }
+    const unlisted = existing.filter(
+      (each) => !slots.some(({ current }) => current && isSameAllocation(current, each)),
+    );
+    const givenUp = unlisted.filter((each) => releasable.includes(each));
+    for (const located of [...superseded, ...givenUp]) draft.release(located);
+    for (const located of unlisted.filter((each) => !releasable.includes(each))) draft.leave(located);
     if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
 
     const macs = new Map<string, number>();

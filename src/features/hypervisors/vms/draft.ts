@@ -59,6 +59,8 @@ export class DeclarationDraft {
   readonly released: GivenUpAddress[] = [];
   readonly #core: Core;
   readonly #options: DraftOptions;
+  /** Whether an address is released without a replacement. */
+  #losesAddress = false;
 
   constructor(core: Core, options: DraftOptions) {
     this.#core = core;
@@ -83,7 +85,7 @@ export class DeclarationDraft {
   }
 
   /**
-   * Releases an allocation that the declaration does not list. An allocation with a CNI attachment is kept, because the container runtime
+   * Releases an allocation that the declaration does not list. Call it before the methods that keep one. An allocation with a CNI attachment is kept, because the container runtime
    * still uses it.
    */
   release(located: LocatedAllocation): void {
@@ -93,6 +95,7 @@ export class DeclarationDraft {
     }
     this.#add(decideRelease(located.network, located.allocation, 'released', this.#options.origin));
     this.released.push(located);
+    this.#losesAddress = true;
   }
 
   /**
@@ -105,25 +108,41 @@ export class DeclarationDraft {
     // When the VM starts, also set the host on an address that has an epoch from an earlier start but no host. Otherwise that old epoch
     // would overrule the holds of the new host.
     const startsAgain = declaration.epoch !== undefined && hasStarted([{ network, allocation }]);
+    const legacy = this.#legacyFor(attributes);
     const change = {
+      ...legacy,
       lifetime: null,
       ...this.#linkChange(allocation),
       ...((attributes.host !== undefined || startsAgain) && this.#hostChange()),
       ...(instanceOf(attributes) !== undefined && this.#instanceChange()),
     };
-    if (declaration.names && sharesNames(attributes, before.hostname)) {
-      change.meta = { ...change.meta, ...declaration.names };
+    if (sharesNames(attributes, before.hostname)) {
+      change.meta = { ...change.meta, ...(legacy?.meta ?? declaration.names) };
     }
     if (losesPrimary(allocation, declaration.nics)) change.meta = { ...change.meta, primary: false };
     const [event] = this.#add(decideUpdate(network, allocation, change, this.#options.origin));
     this.others.push({ network, allocation: allocationAfter(allocation, event) });
   }
 
+  /** Returns the names and the description of the VM for an address that stays, because a released address may have been their only place. */
+  #legacyFor(attributes: Attributes): AttributesSpec | undefined {
+    const { declaration, before } = this.#options;
+    if (!this.#losesAddress || declaration.link || !sharesNames(attributes, before.hostname)) return undefined;
+
+    const { hostname = before.hostname, description = before.description, names } = declaration;
+    const { aliases = before.aliases, ptr = before.ptr } = attributes.meta ?? {};
+    return {
+      hostname,
+      description: attributes.description ?? description,
+      meta: inheritedNames({ aliases, ptr }, names),
+    };
+  }
+
   #allocate(slot: Slot, mac: string | undefined): AllocationResult {
     const { nic, position, network, ip } = slot;
     const { pool, random } = this.#core;
     const { origin, declaration, before, placement } = this.#options;
-    const { link, ttl } = declaration;
+    const { link, ttl, description = before.description } = declaration;
 
     const { hostname = before.hostname } = link && before.hostname !== undefined ? before : declaration;
     const linked_uuid = link ? this.#storedLink(link.uuid) : before.linkedUuid;
@@ -135,7 +154,7 @@ export class DeclarationDraft {
       owner: storedOwner(network, { vm_id: link ? declaration.vmId : before.id, nic: nic.name }),
       attributes: {
         hostname,
-        description: declaration.description,
+        description,
         mac,
         host,
         migrating_to,
@@ -179,7 +198,7 @@ export class DeclarationDraft {
     const old = inheritanceOf(slot, slots, this);
     if (!old) return attributes;
     const notes = allocationNotesOf(old);
-    const { description = notes.description } = attributes;
+    const { description = notes.description ?? before.description } = declaration;
     const inherited = { ...attributes, description, tags: notes.tags, meta: { ...attributes.meta, ...notes.meta } };
     const isRenamed = declaration.hostname !== undefined && !declaration.link;
     if (isRenamed || sharesNames(old, before.hostname)) return inherited;
@@ -233,13 +252,14 @@ export class DeclarationDraft {
     const { origin, declaration, before } = this.#options;
     const { offset, attributes } = allocation;
     // An agent changes neither the names nor the order of NICs that a user has given a linked VM.
-    const { link, hostname } = declaration;
+    const legacy = this.#legacyFor(attributes);
+    const { link, hostname = legacy?.hostname, description = legacy?.description } = declaration;
     const names = hostname !== undefined || sharesNames(attributes, before.hostname) ? declaration.names : undefined;
     return {
       hostname: link ? (attributes.hostname ?? before.hostname ?? hostname) : hostname,
       mac: macFor(pool, network, offset, { attributes: { mac } }) ?? mac,
-      meta: link ? undefined : { ...this.#metaOf(attributes, nic.position ?? position), ...names },
-      description: declaration.description,
+      meta: link ? undefined : { ...this.#metaOf(attributes, nic.position ?? position), ...(legacy?.meta ?? names) },
+      description,
       lifetime: null,
       ...leaseWithin(network, offset, leaseOf(declaration, allocation, origin.at), origin.at, false),
       ...this.#hostChange(),

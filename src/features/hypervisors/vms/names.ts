@@ -38,9 +38,3 @@ export function inheritedNames(
 ): NamesChange {
   return { aliases, aliasChanges, ptr };
 }
-
-/** Returns the first description among a VM's addresses. That of a floating address is about a service, and not about the VM. */
-export function vmDescriptionOf(all: readonly LocatedAllocation[]): string | undefined {
-  const described = all.find(({ allocation: { attributes } }) => attributes.description && !attributes.floating);
-  return described?.allocation.attributes.description;
-}

@@ -6,8 +6,8 @@ import type { LocatedAllocation } from '../../../core/pool/allocation/located-al
 import { isUuid } from '../../../base/uuid.ts';
 import { shellWord } from '../../../base/shell-quote.ts';
 import { command, vrfFlagOf } from '../../../core/engine/wording/remedy.ts';
-import { type NamesChange, sharesNames, vmDescriptionOf } from './names.ts';
-import { addressesOfVm, isLinked, type Vm } from './vm.ts';
+import { type NamesChange, sharesNames } from './names.ts';
+import { isLinked, type Vm } from './vm.ts';
 import type { VmOptions } from './options.ts';
 
 /** The new names of a VM. Undefined leaves a text unchanged, and null removes it. */
@@ -37,10 +37,9 @@ export function namingChangesOf(
   }
   if (hostname !== undefined && hostname !== (vm.hostname ?? null)) refuseNamedByHypervisor(hosts, vm, all, hostname);
 
-  const shared = vmDescriptionOf(addressesOfVm(vm));
   const changeOf = ({ allocation: { attributes } }: LocatedAllocation): AttributesSpec => {
     const sharesDescription =
-      declaredPosition(attributes) !== undefined || (attributes.description ?? shared) === shared;
+      declaredPosition(attributes) !== undefined || (attributes.description ?? vm.description) === vm.description;
     return {
       ...(sharesNames(attributes, vm.hostname) && { hostname, meta: names }),
       ...(sharesDescription && !attributes.floating && { description }),

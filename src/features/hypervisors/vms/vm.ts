@@ -34,6 +34,8 @@ export interface Vm extends VmNames {
   /** The number of its guest in Proxmox. Only directory.ts sets it. */
   readonly vmid?: string | undefined;
   readonly hostname: string | undefined;
+  /** The first description among its addresses. That of a floating address is about a service, and does not count. */
+  readonly description: string | undefined;
   readonly host: string | undefined;
   readonly migratingTo: string | undefined;
   /**
@@ -135,12 +137,14 @@ export class VmFinder {
     }
     const facts = vmHostFieldsOf(sorted);
     const linked = sorted.find(isLinked)?.allocation;
+    const ordered = withHooksNicFirst(withOlderNicsInGaps([...nics.values()].map(nicOf)));
     return {
       id: (linked ?? sorted[0]?.allocation)?.vm_id ?? vmId,
       linkedUuid: linked?.attributes.linked_uuid,
       ...facts,
       ...vmNamesOf(sorted, facts.hostname),
-      nics: withHooksNicFirst(withOlderNicsInGaps([...nics.values()].map(nicOf))),
+      description: addressesOfVm({ nics: ordered }).find(describesVm)?.allocation.attributes.description,
+      nics: ordered,
     };
   }
 
@@ -225,6 +229,10 @@ function inOrderOfNics(allocations: readonly LocatedAllocation[]): readonly Loca
 
 export function vmNotFoundError(vm_id: string): PoolError {
   return new PoolError('allocation_not_found', `VM ${vm_id} not found: it has no address`, { vm_id });
+}
+
+function describesVm({ allocation: { attributes } }: LocatedAllocation): boolean {
+  return Boolean(attributes.description) && !attributes.floating;
 }
 
 export function isLinked({ allocation }: LocatedAllocation): boolean {

@@ -2,9 +2,8 @@ import type { DeclaredVm, Vm as VmResponse } from '../../../api/schemas/vms.ts';
 import { AllocationIds } from '../../../core/pool/allocation/allocation-id.ts';
 import type { GivenUpAddress } from '../../../features/hypervisors/vms/replacer.ts';
 import { guestMetadataOf, guestPrefixLength } from '../../../features/ipam/networks/networks.ts';
-import { vmDescriptionOf } from '../../../features/hypervisors/vms/names.ts';
 import { primaryIndexOf } from '../../../features/hypervisors/vms/primary.ts';
-import { addressesOfVm, type Vm, type VmAddress } from '../../../features/hypervisors/vms/vm.ts';
+import type { Vm, VmAddress } from '../../../features/hypervisors/vms/vm.ts';
 
 type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 
@@ -12,7 +11,18 @@ type AddressResponse = VmResponse['nics'][number]['addresses'][number];
 export class VmViews {
   readonly #ids = new AllocationIds();
 
-  readonly vm = ({ id, linkedUuid, vmid, hostname, aliases, ptr, host, migratingTo, nics }: Vm): VmResponse => ({
+  readonly vm = ({
+    id,
+    linkedUuid,
+    vmid,
+    hostname,
+    aliases,
+    ptr,
+    host,
+    migratingTo,
+    description,
+    nics,
+  }: Vm): VmResponse => ({
     vm_id: id,
     ...(linkedUuid !== undefined && { linked_uuid: linkedUuid }),
     ...(vmid !== undefined && { proxmox_vmid: vmid }),
@@ -21,7 +31,7 @@ export class VmViews {
     ...(ptr !== undefined && { ptr }),
     host: host ?? null,
     migrating_to: migratingTo ?? null,
-    ...descriptionOf(nics),
+    ...(description !== undefined && { description }),
     nics: this.#nics({ hostname, aliases, nics }),
   });
 
@@ -74,9 +84,4 @@ export class VmViews {
       ...(replacedBy !== undefined && { replaced_by: replacedBy }),
     };
   }
-}
-
-function descriptionOf(nics: Vm['nics']): Pick<VmResponse, 'description'> {
-  const description = vmDescriptionOf(addressesOfVm({ nics }));
-  return description === undefined ? {} : { description };
 }

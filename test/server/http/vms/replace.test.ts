@@ -241,14 +241,14 @@ describe('a NIC that moves to another network', () => {
     assert.deepEqual(await notesIn('lan6'), BLANK);
   });
 
-  it('passes the notes of each address to the new address of its family, and none to another NIC', async () => {
+  it('passes the notes of each address to the new address of its family, and only the description to another NIC', async () => {
     const { declare, edit, notesIn } = await startDeclared([nic('eth0', { networks: ['lan', 'lan6'] })]);
     await edit('lan', NOTES);
     await edit('lan6', { description: 'Six', purpose: 'test' });
     await declare('m1', [nic('eth1'), nic('eth0', { networks: ['wan6', 'wan'] })]);
     assert.deepEqual(await notesIn('wan'), NOTES);
     assert.deepEqual(await notesIn('wan6'), { ...BLANK, description: 'Six' });
-    assert.deepEqual(await notesIn('lan'), BLANK);
+    assert.deepEqual(await notesIn('lan'), { ...BLANK, description: NOTES.description });
     await declare('m1', [nic('eth0', { networks: ['lan6'] })]);
     assert.deepEqual(await notesIn('lan6'), { ...NOTES, description: 'Six' });
   });
