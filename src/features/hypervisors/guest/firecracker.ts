@@ -1,4 +1,11 @@
-import { describeNic, formatError, type GuestInterface, type GuestNetworking, macAdviceFor } from './guest.ts';
+import {
+  describeNic,
+  formatError,
+  type GuestInterface,
+  type GuestNetworking,
+  macAdviceFor,
+  refuseTwin,
+} from './guest.ts';
 import { deviceNumberOf, guestHostnameOf } from './names.ts';
 import { familyOf, type WarnAboutGuest, withPrefix } from './settings.ts';
 
@@ -6,7 +13,7 @@ import { familyOf, type WarnAboutGuest, withPrefix } from './settings.ts';
  * Renders the body of Firecracker's `PUT /mmds`, in the layout of EC2's metadata. MMDS can serve only strings and objects as plain text.
  */
 export function renderFirecracker(guest: GuestNetworking, warn: WarnAboutGuest): string[] {
-  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(nic), entryOf(guest, nic, warn)]));
+  const macs = Object.fromEntries(guest.interfaces.map((nic) => [macOf(guest, nic), entryOf(guest, nic, warn)]));
   const metaData = {
     'instance-id': guest.id,
     'local-hostname': guestHostnameOf(guest, warn),
@@ -15,7 +22,8 @@ export function renderFirecracker(guest: GuestNetworking, warn: WarnAboutGuest):
   return [JSON.stringify({ latest: { 'meta-data': metaData } }, undefined, 2)];
 }
 
-function macOf(nic: GuestInterface): string {
+function macOf({ interfaces }: GuestNetworking, nic: GuestInterface): string {
+  refuseTwin(nic, interfaces);
   if (nic.mac !== undefined) return nic.mac;
   throw formatError(
     `The format firecracker lists NICs by MAC, and ${describeNic(nic)} has none. ${macAdviceFor(nic.addresses)}`,

@@ -58,6 +58,8 @@ export interface GuestInterface extends InterfaceSettings {
   /** Whether the number comes from a declaration, instead of the names of the NICs. */
   readonly isDeclared: boolean;
   readonly mac: string | undefined;
+  /** Set if the NIC has a name such as `eth0.20`, and the MAC of another NIC. */
+  readonly vlan: { readonly id: number; readonly link: string } | undefined;
   readonly addresses: readonly ConfiguredAddress[];
 }
 
@@ -66,6 +68,8 @@ export interface Selection {
   readonly nic?: string | undefined;
   readonly family?: 4 | 6 | undefined;
 }
+
+const MAX_VLAN_ID = 4094;
 
 export const describeNic = ({ name }: { readonly name: string }): string =>
   name === '' ? 'the unnamed NIC' : `NIC ${JSON.stringify(name)}`;
@@ -86,7 +90,12 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
   const isSelected = ({ ip }: ConfiguredAddress) => (family ?? familyOf(ip)) === familyOf(ip);
   // Gateways are chosen before the selection, so that files for single NICs add up to the whole configuration.
   const selected = nics.map((each) => ({ ...each, addresses: each.addresses.filter(isSelected) }));
-  const all = selected.map((each) => ({ ...each, mac: each.mac ?? undefined, ...interfaceSettingsOf(each, selected) }));
+  const all = selected.map((each) => ({
+    ...each,
+    mac: each.mac ?? undefined,
+    vlan: vlanOf(each, nics),
+    ...interfaceSettingsOf(each, selected),
+  }));
   const [first, ...others] = all.filter(({ name, addresses }) => (nic ?? name) === name && addresses.length > 0);
   const nicNames = nics.map(({ name }) => name);
   if (!first) {
@@ -96,7 +105,7 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
   }
 
   const interfaces = [first, ...others] as const;
-  refuseAmbiguous(interfaces);
+  refuseNamesakes(interfaces);
 
   const lease = interfaces.flatMap(({ addresses }) => addresses).find(({ expires_at }) => expires_at !== null);
   if (lease) {
@@ -157,16 +166,30 @@ function staticNicsOf(vm: GuestVm): NumberedNic[] {
   return nics;
 }
 
-function refuseAmbiguous(interfaces: readonly GuestInterface[]): void {
+function vlanOf(nic: GuestNic, nics: readonly GuestNic[]): GuestInterface['vlan'] {
+  const [, link, id] = /^([a-z][\w-]*)\.([1-9]\d{0,3})$/.exec(nic.name) ?? [];
+  const isShared = nic.mac !== null && nics.some(({ name, mac }) => name !== nic.name && mac === nic.mac);
+  return link !== undefined && isShared && Number(id) <= MAX_VLAN_ID ? { id: Number(id), link } : undefined;
+}
+
+function refuseNamesakes(interfaces: readonly GuestInterface[]): void {
   for (const [index, nic] of interfaces.entries()) {
-    const earlier = interfaces.slice(0, index);
-    const namesake = earlier.find(({ name }) => name === nic.name);
+    const namesake = interfaces.slice(0, index).find(({ name }) => name === nic.name);
     if (namesake) throw sameNameError(namesake, nic);
-    const other = earlier.find(({ mac }) => mac !== undefined && mac === nic.mac);
-    if (!other) continue;
-    const text = `The MAC ${String(nic.mac)} belongs to both ${describeNic(other)} and ${describeNic(nic)}: release the address of one, or set nic`;
-    throw formatError(text, 'nic');
   }
+}
+
+/** Returns another of these interfaces that has the same MAC. */
+export function twinOf(nic: GuestInterface, interfaces: readonly GuestInterface[]): GuestInterface | undefined {
+  return interfaces.find((other) => other !== nic && other.mac !== undefined && other.mac === nic.mac);
+}
+
+/** @throws PoolError `invalid_request` if another of these interfaces has the same MAC */
+export function refuseTwin(nic: GuestInterface, interfaces: readonly GuestInterface[]): void {
+  const twin = twinOf(nic, interfaces);
+  if (!twin) return;
+  const text = `This format cannot tell ${describeNic(nic)} from ${describeNic(twin)}, which has the same MAC: set nic to one of them`;
+  throw formatError(text, 'nic');
 }
 
 function sameNameError(one: GuestInterface, other: GuestInterface): PoolError {

@@ -1,4 +1,4 @@
-import { type GuestInterface, type GuestNetworking, interfaceNumberIn, onlyAddress } from './guest.ts';
+import { type GuestInterface, type GuestNetworking, interfaceNumberIn, onlyAddress, refuseTwin } from './guest.ts';
 import { deviceNumberOf } from './names.ts';
 import { defaultRoutesOf, type WarnAboutGuest, withPrefix } from './settings.ts';
 
@@ -7,6 +7,7 @@ export function renderProxmox(guest: GuestNetworking, warn: WarnAboutGuest): str
   const { interfaces, nicNames } = guest;
   const hasDeviceNames = nicNames.every((name) => /^net(?:0|[1-9]\d?)$/.test(name));
   const lines = interfaces.map((nic) => {
+    refuseTwin(nic, interfaces);
     const four = onlyAddress(nic, 4, 'proxmox');
     const six = onlyAddress(nic, 6, 'proxmox');
     const values = { ip: four && withPrefix(four), gw: nic.gateway4, ip6: six && withPrefix(six), gw6: nic.gateway6 };

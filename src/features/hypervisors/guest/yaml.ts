@@ -1,5 +1,5 @@
-import type { GuestInterface, GuestNetworking } from './guest.ts';
-import { guestHostnameOf, interfaceNameOf } from './names.ts';
+import { type GuestInterface, type GuestNetworking, refuseTwin, twinOf } from './guest.ts';
+import { guestHostnameOf, interfaceNameOf, isInterfaceName } from './names.ts';
 import { defaultRoutesOf, type GuestRoute, linkRouteTo, type WarnAboutGuest, withPrefix } from './settings.ts';
 
 // The formats of cloud-init and netplan. Every text is quoted, because YAML 1.1 reads `no`, `4711`, and some MACs as other types.
@@ -38,18 +38,45 @@ function ethernets(guest: GuestNetworking, warn: WarnAboutGuest, routing: (nic: 
   if (guest.interfaces.some(({ ntpServers }) => ntpServers.length > 0)) {
     warn("This format leaves out the NTP servers: set them in the guest, or with ntp in cloud-init's user-data");
   }
-  const entries = guest.interfaces.flatMap((nic) => {
-    const { mac, addresses, dnsServers, domains, mtu } = nic;
-    const name = quote(interfaceNameOf(guest, nic));
-    return section(name, [
-      ...(mac === undefined ? [] : [...section('match', [`macaddress: ${quote(mac)}`]), `set-name: ${name}`]),
-      ...list('addresses', addresses.map(withPrefix)),
-      ...routing(nic),
-      ...section('nameservers', [...list('addresses', dnsServers), ...list('search', domains)]),
-      ...(mtu === undefined ? [] : [`mtu: ${mtu}`]),
-    ]);
-  });
-  return ['version: 2', ...section('ethernets', entries)];
+
+  const devices = guest.interfaces.filter(({ vlan }) => !vlan);
+  const settingsOf = (nic: GuestInterface) => [
+    ...list('addresses', nic.addresses.map(withPrefix)),
+    ...routing(nic),
+    ...section('nameservers', [...list('addresses', nic.dnsServers), ...list('search', nic.domains)]),
+    ...(nic.mtu === undefined ? [] : [`mtu: ${nic.mtu}`]),
+  ];
+
+  const entries = new Map<string, string[]>();
+  for (const nic of devices) {
+    // The guest finds devices with the same MAC by their names.
+    if (!isInterfaceName(nic.name)) refuseTwin(nic, devices);
+    const name = interfaceNameOf(guest, nic);
+    entries.set(name, [...matching(name, twinOf(nic, devices) ? undefined : nic.mac), ...settingsOf(nic)]);
+  }
+
+  const vlans: string[] = [];
+  for (const nic of guest.interfaces) {
+    if (!nic.vlan) continue;
+    // The device below a VLAN needs an entry even if it has no address.
+    const parent = devices.find(({ name }) => name === nic.vlan?.link) ?? twinOf(nic, devices);
+    const link = parent ? interfaceNameOf(guest, parent) : nic.vlan.link;
+    entries.getOrInsert(link, matching(link, nic.mac));
+    vlans.push(
+      ...section(quote(interfaceNameOf(guest, nic)), [
+        `id: ${nic.vlan.id}`,
+        `link: ${quote(link)}`,
+        ...settingsOf(nic),
+      ]),
+    );
+  }
+
+  const lines = [...entries].flatMap(([name, entry]) => section(quote(name), entry));
+  return ['version: 2', ...section('ethernets', lines), ...section('vlans', vlans)];
+}
+
+function matching(name: string, mac: string | undefined): string[] {
+  return mac === undefined ? [] : [...section('match', [`macaddress: ${quote(mac)}`]), `set-name: ${quote(name)}`];
 }
 
 /** cloud-init drops `on-link` unless the guest has netplan, so an on-link next hop gets a direct route of its own. */

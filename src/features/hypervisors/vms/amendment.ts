@@ -11,7 +11,7 @@ import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { Declaration, DeclaredNic } from './declaration.ts';
 import type { VmOptions } from './options.ts';
 import { primaryIndexOf } from './primary.ts';
-import { hasFixedAddress, type VmAddress, type VmNic, vmNotFoundError } from './vm.ts';
+import { hasFixedAddress, shareNetwork, type VmAddress, type VmNic, vmNotFoundError } from './vm.ts';
 
 const MAX_NICS = 16;
 const MAX_NETWORKS_OF_NIC = 4;
@@ -44,6 +44,7 @@ interface Change {
   readonly field: string;
   readonly added: readonly Network[];
   readonly removed: readonly Network[];
+  readonly replaces: boolean;
 }
 
 /** A NIC after the amendment. It lacks `before` if it is new, and `change` if the amendment does not name it. */
@@ -63,7 +64,8 @@ export function amend(options: VmOptions, scope: Scope, amendment: Amendment): A
   const changes = changedNics.map((nic, index): Change => {
     const resolve = (text: string) => options.visibility.resolveNetwork(scope, text, nic.vrf ?? amendment.vrf);
     const field = `nic_changes.set[${index}]`;
-    return { nic, field, added: nic.networks.map(resolve), removed: nic.removedNetworks.map(resolve) };
+    const replaces = amendment.replace === true;
+    return { nic, field, added: nic.networks.map(resolve), removed: nic.removedNetworks.map(resolve), replaces };
   });
 
   const all = options.finder.assemble(amendment.vmId, allocationsOf(options, scope, amendment, changes)).nics;
@@ -73,10 +75,7 @@ export function amend(options: VmOptions, scope: Scope, amendment: Amendment): A
   const staying = before.filter((nic) => !removed.includes(nic));
   const entries = entriesOf(staying, changes);
 
-  const dropped = [
-    ...removed.flatMap(fixedAddressesOf),
-    ...entries.flatMap((entry) => droppedBy(entry, amendment.replace === true)),
-  ];
+  const dropped = [...removed.flatMap(fixedAddressesOf), ...entries.flatMap(droppedBy)];
   const kept = entries.flatMap(({ before: nic, change }) =>
     fixedAddressesOf(nic).filter((each) => !dropped.includes(each) && !change?.added.includes(each.network)),
   );
@@ -135,11 +134,22 @@ function entriesOf(nics: readonly VmNic[], changes: readonly Change[]): Entry[] 
   return entries;
 }
 
-function nicMeantBy({ nic: { name, mac, ips = [] }, field, added, removed }: Change, nics: readonly VmNic[]) {
+/** One MAC may be in several networks, as with a VLAN. So a change that names another NIC in other networks does not mean this one. */
+function isMeantByMac(nic: VmNic, change: Change, named: readonly VmNic[]): boolean {
+  const { name, mac } = change.nic;
+  if (mac === undefined || nic.mac !== mac) return false;
+  if (name === undefined || isInAny(nic, [...change.added, ...change.removed])) return true;
+  if (named.length > 0) return named.some((each) => shareNetwork(nic, each));
+  return change.added.length === 0 || change.replaces || (nic.name === '' && isFirstNicName(name));
+}
+
+function nicMeantBy(change: Change, nics: readonly VmNic[]): VmNic | undefined {
+  const { field, added, removed } = change;
+  const { name, mac, ips = [] } = change.nic;
   const hasIp = ({ network, allocation }: VmAddress) => ips.some((ip) => network.offsetOf(ip) === allocation.offset);
-  const identified = nics.filter((nic) => (mac !== undefined && nic.mac === mac) || fixedAddressesOf(nic).some(hasIp));
   const named = nics.filter((nic) => nic.name === name);
-  const [other] = identified;
+  const identified = nics.filter((nic) => isMeantByMac(nic, change, named) || fixedAddressesOf(nic).some(hasIp));
+  const other = identified.find((nic) => isInAny(nic, added)) ?? identified[0];
   if (other && named.length > 0 && !identified.some((nic) => named.includes(nic))) {
     const text = `The NIC ${name} exists, but its MAC or address belongs to ${other.name || 'the unnamed NIC'}. Remove or rename one NIC first`;
     throw new PoolError('address_mismatch', text, { field });
@@ -164,7 +174,7 @@ function nicMeantBy({ nic: { name, mac, ips = [] }, field, added, removed }: Cha
 }
 
 /** Returns the addresses that a change removes from its NIC, and those that it replaces with an address in another network. */
-function droppedBy({ before, change }: Entry, replaces: boolean): VmAddress[] {
+function droppedBy({ before, change }: Entry): VmAddress[] {
   if (!change) return [];
   const addresses = fixedAddressesOf(before);
   const isIn = (network: Network) => addresses.some((each) => each.network === network);
@@ -174,7 +184,7 @@ function droppedBy({ before, change }: Entry, replaces: boolean): VmAddress[] {
   }
 
   const dropped = addresses.filter(({ network }) => change.removed.includes(network));
-  if (!replaces) return dropped;
+  if (!change.replaces) return dropped;
 
   for (const { cidr } of change.added.filter((network) => !isIn(network))) {
     const alike = addresses.filter(({ network }) => network.cidr.family === cidr.family);

@@ -266,13 +266,12 @@ export class VmChanges {
     for (const located of unlisted.filter((each) => !releasable.includes(each))) draft.leave(located);
     if (draft.released.length > 0) refuseReleaseInMigration(request, existing);
 
+    // One MAC may be in several networks, as with a VLAN.
     const macs = new Map<string, number>();
-    const claim = (mac: string | undefined, position: number) => {
-      if (mac === undefined || mac === 'auto') return;
-      if ((macs.get(mac) ?? position) !== position) {
-        throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${mac}`);
+    const claim = (network: Network, mac: string | undefined, position: number) => {
+      if (mac !== undefined && mac !== 'auto' && macs.getOrInsert(`${network.id} ${mac}`, position) !== position) {
+        throw invalid(`nics[${position}].mac`, `another NIC of this VM has the MAC ${mac} in ${network.cidrText}`);
       }
-      macs.set(mac, position);
     };
     for (const [position, nic] of request.nics.entries()) {
       const own = slots.filter((slot) => slot.nic === nic);
@@ -283,9 +282,9 @@ export class VmChanges {
         own,
         existing.filter((located) => !isRenamed(located)),
       );
-      claim(mac, position);
+      for (const { network } of own) claim(network, mac, position);
       for (const { network, allocation } of draft.addNic(own, mac)) {
-        claim(fixedMacAt(network, allocation.offset), position);
+        claim(network, fixedMacAt(network, allocation.offset), position);
       }
     }
 

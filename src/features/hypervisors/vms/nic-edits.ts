@@ -4,7 +4,7 @@ import { lengthAdvice } from '../../../base/net/cidr.ts';
 import { type Realms, severalRealmsError } from '../../../core/engine/scope/realms.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isFixedAddress, type Replaced } from './replacer.ts';
-import { isSameAllocation, type Vm, type VmNic } from './vm.ts';
+import { isSameAllocation, shareNetwork, type Vm, type VmNic } from './vm.ts';
 
 export interface NicEdit {
   /** The name, the MAC, or an address of the NIC. It may be omitted if only one NIC can be meant. */
@@ -40,9 +40,10 @@ export function newMacsOf(
   const macs = new Map<LocatedAllocation, string>();
   for (const [nic, { mac = '', path }] of byNic) {
     // NICs with the same name may get the same MAC, which joins them.
-    const isRival = (other: VmNic) => other.name !== nic.name && (byNic.get(other)?.mac ?? other.mac) === mac;
+    const isRival = (other: VmNic) =>
+      other.name !== nic.name && shareNetwork(nic, other) && (byNic.get(other)?.mac ?? other.mac) === mac;
     if (mac !== nic.mac && vm.nics.some(isRival)) {
-      throw invalid(`${path}mac`, `another NIC of this VM has the MAC ${mac}`);
+      throw invalid(`${path}mac`, `another NIC of this VM has the MAC ${mac} in the same network`);
     }
     for (const located of allocationsOf([nic], all)) {
       if (!located.allocation.attributes.floating) macs.set(located, mac);

@@ -39,7 +39,8 @@ export function inheritanceOf(
 }
 
 function byMac(nics: readonly DeclaredNic[], { allocation }: LocatedAllocation): DeclaredNic | undefined {
-  return nics.find(({ mac }) => mac !== undefined && mac === allocation.attributes.mac);
+  const found = nics.filter(({ mac }) => mac !== undefined && mac === allocation.attributes.mac);
+  return found.find(({ name }) => name === allocation.nic) ?? found[0];
 }
 
 function byName(nics: readonly DeclaredNic[], { allocation }: LocatedAllocation): DeclaredNic | undefined {

@@ -263,6 +263,11 @@ function nicOf(addresses: VmAddress[]): VmNic {
   return { name: first ? nicNameOf(first) : '', mac, position, addresses: addresses.sort(byRank) };
 }
 
+/** Whether two NICs have addresses in the same network. Only then must their MACs differ. */
+export function shareNetwork(a: VmNic, b: VmNic): boolean {
+  return a.addresses.some(({ network }) => b.addresses.some((other) => other.network === network));
+}
+
 export function hasFixedAddress({ addresses }: VmNic): boolean {
   return addresses.some(({ allocation }) => !allocation.attributes.floating);
 }
