@@ -75,7 +75,7 @@ describe('carving', () => {
     assertError(await carve(ofAddresses), 400, 'invalid_request', 'unique_mac');
     assert.deepEqual((await get('/networks/all/children')).body, []);
     const [plain] = (await carve({ prefix_length: 24, status: null, sticky_seconds: null, pools: null })).body;
-    assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 0]);
+    assert.deepEqual([plain?.status, plain?.sticky_seconds], ['active', 86_400]);
   });
 
   it('a request for a network from a container is refused if the name is taken by that container or by a network elsewhere', async () => {

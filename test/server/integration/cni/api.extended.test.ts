@@ -20,7 +20,7 @@ interface Caller {
 }
 
 async function start(options: AppOptions = {}) {
-  const site = await startVmSite(options);
+  const site = await startVmSite({ sticky_seconds: 86_400, ...options });
   const call = async (
     command: string,
     { id = 'c1', host = 'a', machine = '', ifname = 'eth0', args = '', ipam, config }: Caller = {},
