@@ -1,4 +1,4 @@
-import type { Static, TSchema } from 'typebox';
+import type { Static, TSchema, TUnsafe } from 'typebox';
 import * as Type from 'typebox';
 import { WAIT_LIMIT } from './values/limits.ts';
 import { LostQuorum } from './schemas/cluster.ts';
@@ -16,14 +16,18 @@ export function nullable<T extends TSchema>(schema: T, description?: string) {
   return Type.Union([schema, Type.Null()], rule === undefined ? {} : { description: rule });
 }
 
+/** One of several texts. */
+export function literals<const Value extends string>(values: readonly Value[], description?: string): TUnsafe<Value> {
+  const choices = values.map((value) => Type.Literal(value));
+  return Type.Union(choices, description === undefined ? {} : { description }) as TSchema as TUnsafe<Value>;
+}
+
 export const NAME_RULE = 'a name of 1 to 64 letters, digits, and . _ - that starts and ends with a letter or digit';
 export const Name = Type.String({
   pattern: '^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$',
   description: NAME_RULE,
 });
-export const Strategy = Type.Union([Type.Literal('round-robin'), Type.Literal('lowest'), Type.Literal('random')], {
-  description: 'one of round-robin, lowest, random',
-});
+export const Strategy = literals(['round-robin', 'lowest', 'random'], 'one of round-robin, lowest, random');
 
 export { ROUTE_WORDS };
 

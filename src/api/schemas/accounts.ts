@@ -52,7 +52,7 @@ export const Account = Type.Object({
   external_id: Type.String(),
   description: Type.String(),
   platform: Type.String(),
-  tier: Type.Union([Type.String(), Type.Null()]),
+  tier: nullable(Type.String()),
   environment: Type.String(),
   regions: Type.Array(Type.String()),
   labels: METADATA.labels,

@@ -15,23 +15,14 @@ import {
   Tags,
 } from './networks.ts';
 import { REALIZATION_REQUEST } from './realization.ts';
-import { nullable } from '../schema.ts';
+import { literals, nullable } from '../schema.ts';
 
 // Networks and containers that are carved from a container.
 
-export const CarveStrategy = Type.Union(
-  [
-    Type.Literal('best'),
-    Type.Literal('first'),
-    Type.Literal('largest'),
-    Type.Literal('sparse'),
-    Type.Literal('random'),
-  ],
-  {
-    description:
-      'best (the smallest free block that fits), first (the lowest address), ' +
-      'largest (the largest free block), sparse (leaves room for each network to grow), or random',
-  },
+export const CarveStrategy = literals(
+  ['best', 'first', 'largest', 'sparse', 'random'],
+  'best (the smallest free block that fits), first (the lowest address), ' +
+    'largest (the largest free block), sparse (leaves room for each network to grow), or random',
 );
 
 export const CarveRequest = Type.Object(
@@ -69,7 +60,7 @@ export const CarveRequest = Type.Object(
     tags: Type.Optional(nullable(Tags)),
     gateway: Type.Optional(
       nullable(
-        Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')]),
+        literals(['first', 'last', 'none']),
         'first (the first host address of each network), last (the last), or none',
       ),
     ),
@@ -96,9 +87,10 @@ export type CarveRequest = Static<typeof CarveRequest>;
 
 export const CarvedList = Type.Array(Network);
 
-export const BlockStatus = Type.Union([Type.Literal('free'), Type.Literal('partial'), Type.Literal('used')], {
-  description: 'free, partial (only parts of the block are free), or used',
-});
+export const BlockStatus = literals(
+  ['free', 'partial', 'used'],
+  'free, partial (only parts of the block are free), or used',
+);
 
 export const ContainerBlock = Type.Object({
   cidr: Type.String(),

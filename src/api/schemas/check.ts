@@ -1,18 +1,14 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { literals } from '../schema.ts';
 import { Text } from './networks.ts';
 
 // The findings of health checks, and recommendations.
 
-const Severity = Type.Union([Type.Literal('error'), Type.Literal('warning'), Type.Literal('info')]);
+const Severity = literals(['error', 'warning', 'info']);
 
 export const Subject = Type.Object({
-  kind: Type.Union([
-    Type.Literal('network'),
-    Type.Literal('container'),
-    Type.Literal('allocation'),
-    Type.Literal('reservation'),
-  ]),
+  kind: literals(['network', 'container', 'allocation', 'reservation']),
   id: Type.String(),
   vrf: Type.String(),
   at: Type.String({ description: 'a CIDR, an address, or a range' }),
@@ -42,15 +38,9 @@ export type CheckReport = Static<typeof CheckReport>;
 
 export const Recommendation = Type.Object({
   id: Type.String({ description: 'stable for as long as the recommendation applies' }),
-  kind: Type.Union(
-    [
-      Type.Literal('resize'),
-      Type.Literal('allocate'),
-      Type.Literal('reclaim'),
-      Type.Literal('consolidate'),
-      Type.Literal('defragment'),
-    ],
-    { description: 'resize, allocate, reclaim, consolidate, or defragment' },
+  kind: literals(
+    ['resize', 'allocate', 'reclaim', 'consolidate', 'defragment'],
+    'resize, allocate, reclaim, consolidate, or defragment',
   ),
   score: Type.Integer({ description: 'urgency, up to 100 (most urgent)' }),
   reasons: Type.Array(Type.String()),
@@ -59,7 +49,7 @@ export const Recommendation = Type.Object({
   plan: Type.Array(
     Type.Object({
       description: Type.String(),
-      method: Type.Union([Type.Literal('POST'), Type.Literal('DELETE')]),
+      method: literals(['POST', 'DELETE']),
       path: Type.String(),
       body: Type.Optional(Type.Record(Type.String(), Type.Unknown())),
     }),

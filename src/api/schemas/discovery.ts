@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { AccountRequest } from './accounts.ts';
 import { CidrText, Text, Time } from './networks.ts';
 import { ResourceKind } from './providers.ts';
-import { Name } from '../schema.ts';
+import { Name, nullable } from '../schema.ts';
 
 // Discovery: the resources that providers report, and that programs elsewhere push.
 
@@ -63,9 +63,7 @@ export const DiscoveredResource = Type.Object({
   status: Type.Enum(['active', 'stale']),
   first_seen: Time,
   last_seen: Time,
-  stale_since: Type.Union([Time, Type.Null()], {
-    description: 'when the resource was first missing from a complete listing',
-  }),
+  stale_since: nullable(Time, 'when the resource was first missing from a complete listing'),
   // This schema has no limits, because a polled provider may report values that exceed the limits for pushed resources.
   resource: Type.Unsafe<Resource>({
     type: 'object',

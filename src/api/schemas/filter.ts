@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { Vrf } from './networks.ts';
 
@@ -51,7 +52,7 @@ export const VmFilter = Type.Object(
 
 export const FilterExemption = Type.Object({
   vm_id: Type.String(),
-  hostname: Type.Union([Type.String(), Type.Null()]),
+  hostname: nullable(Type.String()),
 });
 export type FilterExemption = Static<typeof FilterExemption>;
 

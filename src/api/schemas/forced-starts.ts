@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { VmId } from '../schema.ts';
+import { nullable, VmId } from '../schema.ts';
 import { Vrf } from './networks.ts';
 
 /** How many MACs and how many addresses a report may list. */
@@ -36,6 +36,6 @@ export type ForcedStartReport = Static<typeof ForcedStartReport>;
 
 export const ForcedStartConflicts = Type.Object({
   disputed: Type.Array(Type.String(), { description: 'the reported addresses that belong to another owner' }),
-  other_host: Type.Union([Type.String(), Type.Null()], { description: 'the host of the VM, if that is another one' }),
+  other_host: nullable(Type.String(), 'the host of the VM, if that is another one'),
 });
 export type ForcedStartConflicts = Static<typeof ForcedStartConflicts>;

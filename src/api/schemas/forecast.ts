@@ -1,13 +1,11 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { ExactCount } from '../schema.ts';
+import { ExactCount, nullable } from '../schema.ts';
 
 // Forecasts of a network's address usage.
 
 const Day = (description: string) =>
-  Type.Union([Type.String({ format: 'date' }), Type.Null()], {
-    description: `${description}; null if not within two years`,
-  });
+  nullable(Type.String({ format: 'date' }), `${description}; null if not within two years`);
 
 export const NetworkForecast = Type.Object({
   network_id: Type.String(),
@@ -16,8 +14,8 @@ export const NetworkForecast = Type.Object({
   capacity_exact: ExactCount,
   allocated: Type.Number({ description: 'now' }),
   days: Type.Integer({ description: 'the number of days of history that the forecast is based on, at most 182' }),
-  reason: Type.Union([Type.String(), Type.Null()], { description: 'why there is no forecast; null if there is one' }),
-  growth_per_day: Type.Union([Type.Number(), Type.Null()]),
+  reason: nullable(Type.String(), 'why there is no forecast; null if there is one'),
+  growth_per_day: nullable(Type.Number()),
   reached: Type.Array(
     Type.Object({
       percent: Type.Integer({ description: 'a percentage of the capacity' }),

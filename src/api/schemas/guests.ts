@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { Vrf } from './networks.ts';
 
@@ -58,9 +59,7 @@ const GuestAddress = Type.Object(
         description: 'current, earlier (not renewed since the start), never (none since the start), or none',
       }),
     ),
-    answer: Type.Optional(
-      Type.Union([Mac, Type.Null()], { description: 'the MAC that answered a probe, or null if none did' }),
-    ),
+    answer: Type.Optional(nullable(Mac, 'the MAC that answered a probe, or null if none did')),
     other_lease: Type.Optional(OtherLease),
     external: Type.Optional(
       Type.Literal(true, { description: 'true if dnsmasq leaves the address to another DHCP server' }),

@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { EVENT_TYPES } from './events.ts';
 
@@ -31,19 +32,19 @@ export const Tenure = Type.Object({
   vrf: Type.String(),
   ip: Type.String(),
   end_ip: Type.Optional(Type.String()),
-  vm_id: Type.Union([Type.String(), Type.Null()]),
+  vm_id: nullable(Type.String()),
   nic: Type.String(),
   hostname: Type.String(),
-  mac: Type.Union([Type.String(), Type.Null()]),
+  mac: nullable(Type.String()),
   host: Type.Optional(Type.String({ description: 'the last hypervisor, or the first if another owner took over' })),
   from: Time,
-  until: Type.Union([Time, Type.Null()], { description: 'null if still allocated' }),
-  reason: Type.Union([Type.String(), Type.Null()], {
-    description:
-      'why it ended: released, expired, reconciled, outdated (after a loss), renumbered, adopted, network_removed, or moved (to another VRF, with its network)',
-  }),
-  allocated_by: Type.Union([Type.String(), Type.Null()]),
-  released_by: Type.Union([Type.String(), Type.Null()]),
+  until: nullable(Time, 'null if still allocated'),
+  reason: nullable(
+    Type.String(),
+    'why it ended: released, expired, reconciled, outdated (after a loss), renumbered, adopted, network_removed, or moved (to another VRF, with its network)',
+  ),
+  allocated_by: nullable(Type.String()),
+  released_by: nullable(Type.String()),
 });
 export type Tenure = Static<typeof Tenure>;
 export const TenureList = Type.Array(Tenure);

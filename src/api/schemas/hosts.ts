@@ -2,7 +2,7 @@ import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { VmProblems } from './why.ts';
 import { MAX_PROBLEM_NETWORKS, PROBLEM_KINDS } from '../values/problem-details.ts';
-import { Hostname } from '../schema.ts';
+import { Hostname, literals, nullable } from '../schema.ts';
 import { ExplainedFindings, FilterReport, VmFilter } from './filter.ts';
 import { WrongLeases } from './guests.ts';
 import { ConfiguredGuest, INVENTORY_LIMITS } from './inventory.ts';
@@ -12,7 +12,7 @@ import { NicRequest, Vm } from './vms.ts';
 
 // Hypervisors, and what their agents exchange with the service.
 
-const OptionalText = Type.Union([Type.String(), Type.Null()]);
+const OptionalText = nullable(Type.String());
 const { name: NicName, networks: NetworkList } = NicRequest.properties;
 
 const PLACE = { vrf: Type.String(), ip: Type.String() } as const;
@@ -73,8 +73,8 @@ const Hold = Type.Object({
   id: Type.String(),
   ...PLACE,
   vm_id: Type.String(),
-  kept_by: Type.Union([KeptBy, Type.Null()], { description: 'null until the agent has reported on this hold' }),
-  snapshot: Type.Union([Type.String(), Type.Null()], { description: 'the name of the snapshot that keeps it' }),
+  kept_by: nullable(KeptBy, 'null until the agent has reported on this hold'),
+  snapshot: nullable(Type.String(), 'the name of the snapshot that keeps it'),
 });
 export type Hold = Static<typeof Hold>;
 
@@ -113,7 +113,7 @@ const ProblemDetailsList = Type.Array(
 
 export const Host = Type.Object({
   name: Type.String(),
-  status: Type.Union([Type.Literal('online'), Type.Literal('offline'), Type.Literal('dead')]),
+  status: literals(['online', 'offline', 'dead']),
   last_seen: Type.String({ format: 'date-time', description: 'in a cluster, up to 5 minutes before the last report' }),
   in_step: Type.Boolean({ description: 'whether the agent is online, and its DHCP and DNS match the pool' }),
   problems: Type.Array(Type.String(), { description: 'each with its remedy' }),
@@ -130,10 +130,11 @@ export const Host = Type.Object({
   held_addresses: Type.Integer({
     description: 'addresses that no other VM can get until the agent confirms their removal',
   }),
-  restored_at: Type.Union([Time, Type.Null()], {
-    description: 'when ippool lost data, as by a restore; null unless new VMs wait for this agent to register its VMs',
-  }),
-  agent_version: Type.Union([Type.String(), Type.Null()], { description: 'null if the agent does not report it' }),
+  restored_at: nullable(
+    Time,
+    'when ippool lost data, as by a restore; null unless new VMs wait for this agent to register its VMs',
+  ),
+  agent_version: nullable(Type.String(), 'null if the agent does not report it'),
   holds: Type.Optional(Type.Array(Hold, { description: 'the addresses that held_addresses counts' })),
   fenced_vms: Type.Optional(
     Type.Array(Type.String(), {
@@ -360,18 +361,7 @@ export type RegisteredHost = Static<typeof RegisteredHost>;
 
 export const HostVmRequest = Type.Object(
   {
-    reason: Type.Union(
-      [
-        Type.Literal('start'),
-        Type.Literal('migrate'),
-        Type.Literal('attach'),
-        Type.Literal('recover'),
-        Type.Literal('link'),
-      ],
-      {
-        description: 'one of start, migrate, attach, recover, link',
-      },
-    ),
+    reason: literals(['start', 'migrate', 'attach', 'recover', 'link'], 'one of start, migrate, attach, recover, link'),
     nics: Type.Array(
       Type.Object(
         {
@@ -404,9 +394,7 @@ export type HostVmRequest = Static<typeof HostVmRequest>;
 export const HostVmChange = Type.Object(
   {
     hostname: Type.Optional(Hostname),
-    migration: Type.Optional(
-      Type.Union([Type.Literal('completed'), Type.Literal('aborted')], { description: 'completed or aborted' }),
-    ),
+    migration: Type.Optional(literals(['completed', 'aborted'], 'completed or aborted')),
     renew: Type.Optional(
       Type.Boolean({ description: 'true or false; true renews the leases whose renew_at has passed' }),
     ),

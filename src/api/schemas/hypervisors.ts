@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { Host } from './hosts.ts';
 import { Time } from './networks.ts';
@@ -6,9 +7,7 @@ import { Time } from './networks.ts';
 // All hosts, with or without an agent, and the wait for them after a loss.
 
 const OF_ANY_HOST = {
-  vms: Type.Union([Type.Integer(), Type.Null()], {
-    description: 'the number of its VMs; null while those of a very large site are being counted',
-  }),
+  vms: nullable(Type.Integer(), 'the number of its VMs; null while those of a very large site are being counted'),
   awaited: Type.Boolean({ description: 'whether new VMs wait until it has reported its VMs' }),
   programs: Type.Array(Type.Enum(['agent', 'hook', 'vm-run', 'cni']), { description: 'what reports for it' }),
 } as const;
@@ -18,9 +17,7 @@ const HostWithAgent = Type.Object({ ...Host.properties, ...OF_ANY_HOST });
 const HostWithoutAgent = Type.Object({
   name: Type.String(),
   status: Type.Enum(['no_agent', 'retired'], { description: 'retired after declare-dead, until it reports again' }),
-  last_seen: Type.Union([Time, Type.Null()], {
-    description: 'its last start, offer, or complete list; null if none is known',
-  }),
+  last_seen: nullable(Time, 'its last start, offer, or complete list; null if none is known'),
   problems: Type.Array(Type.String(), { description: 'why its last report has not ended the wait for it' }),
   ...OF_ANY_HOST,
 });

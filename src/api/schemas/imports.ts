@@ -1,5 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
+import { literals } from '../schema.ts';
 import { AccountRecord } from './accounts.ts';
 import { BulkItem } from './allocations.ts';
 import { EXPORT_VERSION } from './exports.ts';
@@ -87,12 +88,7 @@ export const AllocationRow = Type.Object(
 );
 export type AllocationRow = Static<typeof AllocationRow>;
 
-const List = Type.Union([
-  Type.Literal('networks'),
-  Type.Literal('reservations'),
-  Type.Literal('allocations'),
-  Type.Literal('released'),
-]);
+const List = literals(['networks', 'reservations', 'allocations', 'released']);
 
 export const ImportResponse = Type.Object({
   dry_run: Type.Boolean(),

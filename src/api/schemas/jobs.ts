@@ -1,12 +1,11 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { ExactCount, ROOM_FIELDS } from '../schema.ts';
+import { ExactCount, nullable, ROOM_FIELDS } from '../schema.ts';
 import { FullPercent, RoomCause, Shortage } from './networks.ts';
 
 // Background jobs, and the utilization report.
 
-const Time = (description: string) =>
-  Type.Union([Type.String({ format: 'date-time' }), Type.Null()], { description: `${description}; null: never` });
+const Time = (description: string) => nullable(Type.String({ format: 'date-time' }), `${description}; null: never`);
 
 export const JobResult = Type.Object({
   job: Type.String(),
@@ -14,17 +13,15 @@ export const JobResult = Type.Object({
   actor: Type.String({ description: 'who ran the job; ippool for a scheduled run' }),
   dry_run: Type.Boolean({ description: 'whether this was a dry run, which changes nothing' }),
   counts: Type.Record(Type.String(), Type.Number(), { description: 'such as {"expired_allocations":3}' }),
-  error: Type.Union([Type.String(), Type.Null()], { description: 'why it failed' }),
+  error: nullable(Type.String(), 'why it failed'),
 });
 export type JobResult = Static<typeof JobResult>;
 
 export const Job = Type.Object({
   name: Type.String(),
-  schedule: Type.Union([Type.String(), Type.Null()], {
-    description: 'a cron expression in UTC; null if the job runs only on request',
-  }),
+  schedule: nullable(Type.String(), 'a cron expression in UTC; null if the job runs only on request'),
   next_run: Time('when it runs next'),
-  last: Type.Union([JobResult, Type.Null()], { description: 'the result of the last run' }),
+  last: nullable(JobResult, 'the result of the last run'),
 });
 export type Job = Static<typeof Job>;
 export const JobList = Type.Array(Job);

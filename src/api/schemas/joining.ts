@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { MAX_JOIN_CA_LENGTH } from '../joining/join-secret.ts';
 import { HostSettings } from './hosts.ts';
@@ -40,9 +41,10 @@ export const NewJoinSecret = Type.Object({
   expires_at: Time,
   networks: Type.Array(Type.Object({ id: Type.String(), cidr: Type.String(), vrf: Type.String() })),
   urls: Type.Array(Type.String(), { description: 'the URLs that the host will try' }),
-  fingerprint: Type.Union([Type.String(), Type.Null()], {
-    description: "the SHA-256 of the CA's certificate; null if the host must already trust that CA",
-  }),
+  fingerprint: nullable(
+    Type.String(),
+    "the SHA-256 of the CA's certificate; null if the host must already trust that CA",
+  ),
 });
 export type NewJoinSecret = Static<typeof NewJoinSecret>;
 

@@ -13,7 +13,7 @@ import {
 } from './metadata.ts';
 import { Pool, PoolRequests } from './pools.ts';
 import { REALIZATION, REALIZATION_REQUEST } from './realization.ts';
-import { Name, NAME_RULE, nullable, ROOM_FIELDS, Strategy } from '../schema.ts';
+import { literals, Name, NAME_RULE, nullable, ROOM_FIELDS, Strategy } from '../schema.ts';
 
 export { Name, NAME_RULE, Strategy };
 
@@ -51,19 +51,11 @@ export const GatewayText = Type.String({
   description:
     'a host address in the network, first (its first host address), last (its last), or none; with gateway_on_link, also an address outside it',
 });
-export const CooldownPolicy = Type.Union([Type.Literal('refuse'), Type.Literal('oldest')], {
-  description: 'one of refuse, oldest',
-});
+export const CooldownPolicy = literals(['refuse', 'oldest'], 'one of refuse, oldest');
 
-export const NetworkStatus = Type.Union(
-  [
-    Type.Literal('planned'),
-    Type.Literal('active'),
-    Type.Literal('reserved'),
-    Type.Literal('blocked'),
-    Type.Literal('deprecated'),
-  ],
-  { description: 'one of planned, active, reserved, blocked, deprecated; only active allows new allocations' },
+export const NetworkStatus = literals(
+  ['planned', 'active', 'reserved', 'blocked', 'deprecated'],
+  'one of planned, active, reserved, blocked, deprecated; only active allows new allocations',
 );
 
 /** The schema of an optional quota in a request. */
@@ -159,9 +151,7 @@ export const TagValue = Type.String({
   description: TAG_VALUE_RULE,
 });
 
-export const Kind = Type.Union([Type.Literal('network'), Type.Literal('container')], {
-  description: 'network (provides addresses) or container (provides networks)',
-});
+export const Kind = literals(['network', 'container'], 'network (provides addresses) or container (provides networks)');
 
 /** The names of DotMac and CloudPAM that become tags. */
 const ALIASES = {
@@ -191,7 +181,7 @@ export const NetworkChange = Type.Object(
     cidr: Type.Optional(CidrText),
     vrf: Type.Optional(nullable(Vrf)),
     kind: Type.Optional(
-      Type.Union(Kind.anyOf, { description: 'the current kind, network or container, which cannot be changed' }),
+      literals(['network', 'container'], 'the current kind, network or container, which cannot be changed'),
     ),
     ...SETTINGS,
     label_changes: LABEL_CHANGES,
@@ -224,7 +214,7 @@ const NETWORK = {
   vrf: Type.String({ description: 'the routing domain' }),
   cidr: Type.String(),
   family: Type.Union([Type.Literal(4), Type.Literal(6)]),
-  gateway: Type.Union([Type.String(), Type.Null()]),
+  gateway: nullable(Type.String()),
   subnet_length: Type.Optional(
     Type.Integer({ description: "the prefix length of each VM's own subnet; absent if VMs share the network" }),
   ),
@@ -241,8 +231,8 @@ const NETWORK = {
     Type.String({ format: 'date-time', description: 'when a reserved network is deleted; absent if never' }),
   ),
   unique_mac: Type.Boolean(),
-  max_addresses: Type.Union([Type.Integer(), Type.Null()], { description: 'null: unlimited' }),
-  max_prefixes: Type.Union([Type.Integer(), Type.Null()], { description: `null: ${PREFIXES_RULE}` }),
+  max_addresses: nullable(Type.Integer(), 'null: unlimited'),
+  max_prefixes: nullable(Type.Integer(), `null: ${PREFIXES_RULE}`),
   special: Type.Optional(
     Type.Literal(true, { description: 'present only for a special-use CIDR, which requires this field in a request' }),
   ),
@@ -300,8 +290,8 @@ export const NetworkStats = Type.Object({
   full_percent: FullPercent,
   kept_by: RoomCause,
   shortage: Shortage,
-  first_available: Type.Union([Type.String(), Type.Null()]),
-  last_allocated: Type.Union([Type.String(), Type.Null()]),
+  first_available: nullable(Type.String()),
+  last_allocated: nullable(Type.String()),
   pools: Type.Optional(
     Type.Array(
       Type.Object({
@@ -341,9 +331,7 @@ export type NetworkStats = Static<typeof NetworkStats>;
 /** A network in a flat list or in the tree. */
 export const ListedNetwork = Type.Object({
   ...NETWORK,
-  parent: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], { description: 'in a tree: the ID of the smallest enclosing container' }),
-  ),
+  parent: Type.Optional(nullable(Type.String(), 'in a tree: the ID of the smallest enclosing container')),
   depth: Type.Optional(Type.Integer({ description: 'in a tree: the number of enclosing containers' })),
   stats: Type.Optional(NetworkStats),
   free_ranges: Type.Optional(

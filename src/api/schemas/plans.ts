@@ -16,14 +16,14 @@ import {
   Vrf,
 } from './networks.ts';
 import { PLACEMENT, REALIZATION, TERMS } from './realization.ts';
-import { nullable } from '../schema.ts';
+import { literals, nullable } from '../schema.ts';
 
 // Plans, which compute where networks of given sizes fit before they are created.
 
-export const PlanStrategy = Type.Union([Type.Literal('priority'), Type.Literal('size'), Type.Literal('balanced')], {
-  description:
-    'priority (most important first), size (largest first), or balanced (as many as possible); it decides what is placed if not everything fits',
-});
+export const PlanStrategy = literals(
+  ['priority', 'size', 'balanced'],
+  'priority (most important first), size (largest first), or balanced (as many as possible); it decides what is placed if not everything fits',
+);
 
 const Length = Type.Integer({ minimum: 0, maximum: 128 });
 const Hosts = Type.Integer({ minimum: 1, maximum: 2 ** 31 });
@@ -58,10 +58,7 @@ const Requirement = Type.Object({
     ),
   ),
   gateway: Type.Optional(
-    nullable(
-      Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')]),
-      'first (the first host address), last (the last), or none',
-    ),
+    nullable(literals(['first', 'last', 'none']), 'first (the first host address), last (the last), or none'),
   ),
   sticky_seconds: Type.Optional(SETTINGS.sticky_seconds),
   description: Type.Optional(nullable(Description)),
@@ -141,7 +138,7 @@ export const PlanApplication = Type.Object(
 export type PlanApplication = Static<typeof PlanApplication>;
 
 const Ref = Type.String({ description: 'the ref of the requirement' });
-const OptionalRef = (description: string) => Type.Union([Type.String(), Type.Null()], { description });
+const OptionalRef = (description: string) => nullable(Type.String(), description);
 
 export const PlannedBlock = Type.Object({
   id: Type.String({ description: 'the ID that the network or container has once it is created' }),
@@ -161,7 +158,7 @@ export type PlannedBlock = Static<typeof PlannedBlock>;
 
 const PLAN = {
   name: Type.String(),
-  container: Type.Union([Type.String(), Type.Null()], { description: 'the CIDR that contains the plan' }),
+  container: nullable(Type.String(), 'the CIDR that contains the plan'),
   vrf: Type.String(),
   strategy: PlanStrategy,
   complete: Type.Boolean({ description: 'whether all requirements were placed' }),
@@ -179,13 +176,11 @@ export const Plan = Type.Object({
     Type.Object({
       ref: Ref,
       prefix_length: Type.Integer({ description: 'the prefix length that the requirement needs' }),
-      reason: Type.Union([Type.Literal('no_room'), Type.Literal('not_free'), Type.Literal('no_parent')], {
-        description:
-          'no_room: no free block is large enough; not_free: its cidr is in use or outside the container; no_parent: its container was not placed',
-      }),
-      fits: Type.Union([Type.Integer(), Type.Null()], {
-        description: 'the prefix length of the largest block that still fits',
-      }),
+      reason: literals(
+        ['no_room', 'not_free', 'no_parent'],
+        'no_room: no free block is large enough; not_free: its cidr is in use or outside the container; no_parent: its container was not placed',
+      ),
+      fits: nullable(Type.Integer(), 'the prefix length of the largest block that still fits'),
     }),
   ),
   missing: Type.Array(
@@ -203,9 +198,7 @@ export type Plan = Static<typeof Plan>;
 
 const SAVED = {
   id: Type.String(),
-  status: Type.Union([Type.Literal('open'), Type.Literal('applied')], {
-    description: 'open, or applied once its networks have been added',
-  }),
+  status: literals(['open', 'applied'], 'open, or applied once its networks have been added'),
   description: Type.String(),
   created_at: Time,
   updated_at: Time,

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { nullable, VmId } from '../schema.ts';
+import { literals, nullable, VmId } from '../schema.ts';
 
 // Renumberings, which move all VMs of a network into another network.
 
@@ -55,7 +55,7 @@ export const RenumberedAddress = Type.Object({
   vm_id: Type.String(),
   nic: Type.String(),
   hostname: Type.String(),
-  stage: Type.Union([Type.Literal('waiting'), Type.Literal('both'), Type.Literal('manual')]),
+  stage: literals(['waiting', 'both', 'manual']),
   old_ip: Type.String(),
   new_ip: nullable(Type.String(), 'null if the VM has no new address'),
 });

@@ -66,7 +66,7 @@ export const Reservation = Type.Object({
   kind: ReservationKind,
   reason: Type.String(),
   owner: METADATA.owner,
-  vm_id: Type.Union([Type.String(), Type.Null()]),
+  vm_id: nullable(Type.String()),
   nic: Type.String(),
   expires_at: Type.Union([Time, Type.Null()]),
   created_at: Time,

@@ -1,7 +1,7 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
 import { CidrText, GatewayText, Network, Vrf } from './networks.ts';
-import { nullable } from '../schema.ts';
+import { literals, nullable } from '../schema.ts';
 
 // Splitting, merging, resizing, and moving networks.
 
@@ -9,9 +9,7 @@ const DRY_RUN = Type.Optional(
   Type.Boolean({ description: 'true or false; true previews the result without changing anything' }),
 );
 
-const Gateway = Type.Union([Type.Literal('first'), Type.Literal('last'), Type.Literal('none')], {
-  description: 'first (the first host address), last (the last), or none',
-});
+const Gateway = literals(['first', 'last', 'none'], 'first (the first host address), last (the last), or none');
 
 export const SplitRequest = Type.Object(
   {

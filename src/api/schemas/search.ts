@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { literals, nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { WITHHELD_TITLES, type WithheldCause } from '../values/withheld.ts';
 import { NetworkAllocation } from './allocations.ts';
@@ -27,23 +28,17 @@ export const AddressReport = Type.Object({
   network_id: Type.String(),
   vrf: Type.String(),
   ip: Type.String(),
-  state: Type.Union(
-    [
-      Type.Literal('free'),
-      Type.Literal('allocated'),
-      Type.Literal('cooling'),
-      Type.Literal('reserved'),
-      Type.Literal('excluded'),
-    ],
-    { description: 'free, allocated, cooling, reserved, or excluded' },
+  state: literals(
+    ['free', 'allocated', 'cooling', 'reserved', 'excluded'],
+    'free, allocated, cooling, reserved, or excluded',
   ),
   available: Type.Boolean({ description: 'whether the address can be allocated to any VM now' }),
-  reason: Type.Union([Type.String(), Type.Null()], { description: 'why it is not available' }),
+  reason: nullable(Type.String(), 'why it is not available'),
   allocation: Type.Union([NetworkAllocation, Type.Null()]),
   reservation: Type.Union([Reservation, Type.Null()]),
   sticky: Type.Optional(
     Type.Object(
-      { vm_id: Type.Union([Type.String(), Type.Null()]), nic: Type.String(), until: Time },
+      { vm_id: nullable(Type.String()), nic: Type.String(), until: Time },
       { description: 'the last owner of a free address; others get it only by a demand, or if nothing else is free' },
     ),
   ),
@@ -80,25 +75,14 @@ export const ListedAddress = Type.Object({
   last_seen: Type.Optional(LastSeen),
   cooling: Type.Optional(
     Type.Object(
-      { vm_id: Type.Union([Type.String(), Type.Null()]), until: Time },
+      { vm_id: nullable(Type.String()), until: Time },
       { description: 'the previous owner, and the end of the cool-down' },
     ),
   ),
   exclusion: Type.Optional(
-    Type.Union(
-      [
-        Type.Literal('network_address'),
-        Type.Literal('broadcast_address'),
-        Type.Literal('gateway'),
-        Type.Literal('outside_the_ranges'),
-        Type.Literal('excluded'),
-        Type.Literal('announced'),
-        Type.Literal('retired'),
-      ],
-      {
-        description:
-          'why the addresses are excluded; announced is a router or DNS server of the network, and retired a former gateway, server, or broadcast address',
-      },
+    literals(
+      ['network_address', 'broadcast_address', 'gateway', 'outside_the_ranges', 'excluded', 'announced', 'retired'],
+      'why the addresses are excluded; announced is a router or DNS server of the network, and retired a former gateway, server, or broadcast address',
     ),
   ),
 });

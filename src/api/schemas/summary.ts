@@ -6,14 +6,14 @@ import { ClusterStatus } from './cluster.ts';
 import { Host } from './hosts.ts';
 import { NetworkStats } from './networks.ts';
 import { VmProblems } from './why.ts';
-import { ExactCount, HealthReport } from '../schema.ts';
+import { ExactCount, HealthReport, nullable } from '../schema.ts';
 
 // The summary of all networks, and its forecast.
 
 const Addresses = (description: string) => Type.Number({ description: `${description}; rounded above 2^53` });
 
 const Group = Type.Object({
-  name: Type.Union([Type.String(), Type.Null()], { description: 'null for the networks without a value' }),
+  name: nullable(Type.String(), 'null for the networks without a value'),
   networks: Type.Integer(),
   allocated: Addresses('addresses'),
   allocated_exact: ExactCount,
@@ -29,9 +29,7 @@ const VmCounts = Type.Object(
         name: Type.String(),
         vms: Type.Integer(),
         status: Type.Optional(
-          Type.Union([Host.properties.status, Type.Null()], {
-            description: 'null if the host has no agent; absent for a limited token',
-          }),
+          nullable(Host.properties.status, 'null if the host has no agent; absent for a limited token'),
         ),
         in_served_network: Type.Optional(
           Type.Boolean({

@@ -72,23 +72,17 @@ export const RotateRequest = Type.Object(
 export type RotateRequest = Static<typeof RotateRequest>;
 
 const QUOTA = {
-  addresses: Type.Union([Type.Integer(), Type.Null()], {
-    description: 'the maximum number of addresses; null: unlimited',
-  }),
-  prefixes: Type.Union([Type.Integer(), Type.Null()], {
-    description: `the maximum number of delegated prefixes; null: ${PREFIXES_RULE}`,
-  }),
-  requests: Type.Union([Type.Integer(), Type.Null()], { description: REQUESTS_RULE }),
+  addresses: nullable(Type.Integer(), 'the maximum number of addresses; null: unlimited'),
+  prefixes: nullable(Type.Integer(), `the maximum number of delegated prefixes; null: ${PREFIXES_RULE}`),
+  requests: nullable(Type.Integer(), REQUESTS_RULE),
 } as const;
 
 const fields = {
   id: Type.String(),
   name: Type.String(),
   role: Type.String(),
-  networks: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'network IDs; null for all networks' }),
-  tenant: Type.Union([Type.String(), Type.Null()], {
-    description: 'null if the token can see the networks of all tenants',
-  }),
+  networks: nullable(Type.Array(Type.String()), 'network IDs; null for all networks'),
+  tenant: nullable(Type.String(), 'null if the token can see the networks of all tenants'),
   own: Type.Boolean({ description: "whether the token is limited to allocations whose host is the token's name" }),
   ...QUOTA,
   created_at: Time,

@@ -1,6 +1,6 @@
 import type { Static } from 'typebox';
 import * as Type from 'typebox';
-import { ExactCount } from '../schema.ts';
+import { ExactCount, literals, nullable } from '../schema.ts';
 import { NetworkForecast } from './forecast.ts';
 
 // The use of networks over time.
@@ -19,7 +19,7 @@ export type StepOfUse = Static<typeof StepOfUse>;
 const use = {
   capacity: Addresses,
   capacity_exact: ExactCount,
-  step: Type.Union([Type.Literal('hour'), Type.Literal('day'), Type.Literal('week')]),
+  step: literals(['hour', 'day', 'week']),
   steps: Type.Array(StepOfUse, { description: 'oldest first, as far as the history goes back' }),
 } as const;
 
@@ -32,7 +32,7 @@ export const NetworkUse = Type.Object({
 export type NetworkUse = Static<typeof NetworkUse>;
 
 export const UseOfGroup = Type.Object({
-  name: Type.Union([Type.String(), Type.Null()], { description: 'null for the networks without a value' }),
+  name: nullable(Type.String(), 'null for the networks without a value'),
   networks: Type.Integer(),
   ...use,
   steps: Type.Array(

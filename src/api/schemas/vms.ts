@@ -221,7 +221,7 @@ export const DeviceAddress = Type.Object(
 );
 export type DeviceAddress = Static<typeof DeviceAddress>;
 
-const OptionalText = Type.Union([Type.String(), Type.Null()]);
+const OptionalText = nullable(Type.String());
 
 const VmAddress = Type.Object({
   ip: Type.String(),
@@ -235,11 +235,9 @@ const VmAddress = Type.Object({
   ...GUEST_METADATA,
   allocation_id: Type.String(),
   declared: Type.Boolean({ description: 'whether a PUT has listed it, so that a later PUT may release it' }),
-  expires_at: Type.Union([Type.String({ format: 'date-time' }), Type.Null()]),
+  expires_at: nullable(Type.String({ format: 'date-time' })),
   end_ip: Type.Optional(Type.String({ description: 'the last address, if this is a range or prefix' })),
-  hostname: Type.Optional(
-    Type.Union([Type.String(), Type.Null()], { description: "the host name of this address, if it is not the VM's" }),
-  ),
+  hostname: Type.Optional(nullable(Type.String(), "the host name of this address, if it is not the VM's")),
   aliases: Type.Optional(
     Type.Array(Type.String(), { description: "the aliases of this address, if they are not the VM's" }),
   ),
@@ -332,7 +330,7 @@ export type DeletedVm = Static<typeof DeletedVm>;
 
 export const MovedVm = Type.Object({
   ...Vm.properties,
-  moved_from: Type.Union([Type.String(), Type.Null()], { description: 'the host that had the VM before the request' }),
+  moved_from: nullable(Type.String(), 'the host that had the VM before the request'),
   dry_run: Type.Boolean(),
 });
 export type MovedVm = Static<typeof MovedVm>;

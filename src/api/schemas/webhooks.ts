@@ -29,14 +29,14 @@ export type WebhookRequest = Static<typeof WebhookRequest>;
 const fields = {
   id: Type.String(),
   url: Type.String(),
-  types: Type.Union([Type.Array(Type.String()), Type.Null()], { description: 'null for all types' }),
+  types: nullable(Type.Array(Type.String()), 'null for all types'),
   created_at: Time,
   created_by: Type.String(),
   failed: Type.Integer({ description: 'the number of events that could not be delivered within a day' }),
-  problem: Type.Union([Type.String(), Type.Null()], {
-    description:
-      'why the last delivery failed; null if it succeeded, or if another node of the cluster sends the events',
-  }),
+  problem: nullable(
+    Type.String(),
+    'why the last delivery failed; null if it succeeded, or if another node of the cluster sends the events',
+  ),
 } as const;
 export const Webhook = Type.Object(fields);
 export type Webhook = Static<typeof Webhook>;
@@ -50,7 +50,7 @@ export type NewWebhook = Static<typeof NewWebhook>;
 
 export const WebhookTest = Type.Object({
   delivered: Type.Boolean(),
-  problem: Type.Union([Type.String(), Type.Null()]),
+  problem: nullable(Type.String()),
 });
 export type WebhookTest = Static<typeof WebhookTest>;
 
@@ -67,6 +67,6 @@ export const Resent = Type.Object({
   left: Type.Integer({
     description: 'the number of events still undelivered, counting from the first that failed again',
   }),
-  problem: Type.Union([Type.String(), Type.Null()]),
+  problem: nullable(Type.String()),
 });
 export type Resent = Static<typeof Resent>;

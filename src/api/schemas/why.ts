@@ -1,4 +1,5 @@
 import type { Static } from 'typebox';
+import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 import { PROBLEM_SEVERITIES } from '../values/vm-problems.ts';
 
@@ -6,11 +7,11 @@ import { PROBLEM_SEVERITIES } from '../values/vm-problems.ts';
 
 const LinkName = Type.Enum(['allocation', 'mac', 'host', 'agent', 'dnsmasq', 'start', 'lease', 'dns', 'seen']);
 const Severity = Type.Enum(PROBLEM_SEVERITIES);
-const OptionalText = Type.Union([Type.String(), Type.Null()]);
+const OptionalText = nullable(Type.String());
 
 export const Chain = Type.Object({
   vm_id: Type.String(),
-  broken: Type.Union([LinkName, Type.Null()], { description: 'the first broken link' }),
+  broken: nullable(LinkName, 'the first broken link'),
   links: Type.Array(
     Type.Object({
       link: LinkName,
@@ -29,17 +30,14 @@ export const Chain = Type.Object({
       description: 'in order, and for each address; without the links that do not apply or that depend on a broken one',
     },
   ),
-  refused_start: Type.Union(
-    [
-      Type.Object({
-        at: Type.String({ format: 'date-time' }),
-        host: OptionalText,
-        text: Type.String(),
-        is_past: Type.Optional(Type.Boolean({ description: 'true if the VM has started or moved since' })),
-      }),
-      Type.Null(),
-    ],
-    { description: 'the latest one, even if the VM has started since; a limited token gets neither host nor cause' },
+  refused_start: nullable(
+    Type.Object({
+      at: Type.String({ format: 'date-time' }),
+      host: OptionalText,
+      text: Type.String(),
+      is_past: Type.Optional(Type.Boolean({ description: 'true if the VM has started or moved since' })),
+    }),
+    'the latest one, even if the VM has started since; a limited token gets neither host nor cause',
   ),
 });
 export type Chain = Static<typeof Chain>;
