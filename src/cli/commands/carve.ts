@@ -13,6 +13,7 @@ import { STATUS_FLAGS, statusIn } from '../flags/network-status.ts';
 import { NEW_NETWORK_FLAGS, newNetworkIn, SUBNET_LENGTH_FLAG, subnetLengthIn } from '../flags/new-network.ts';
 import { confirmProposals, REALIZATION_FLAGS, realizationIn } from '../flags/realization.ts';
 import { TREE_TABLE } from './tree.ts';
+import { CIDR_COLUMN } from '../views/network-columns.ts';
 
 const STRATEGIES = ['best', 'first', 'largest', 'sparse', 'random'] as const;
 
@@ -123,7 +124,7 @@ const BLOCKS: ListLayout<ContainerBlock> = {
   none: 'No blocks found.',
   nameOf: ({ cidr }) => cidr,
   columns: [
-    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+    CIDR_COLUMN,
     {
       name: 'status',
       head: 'Status',

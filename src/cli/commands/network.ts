@@ -24,7 +24,7 @@ import { QUOTA_FLAGS, quotaText, readQuotaFlags } from '../flags/quota.ts';
 import { confirmProposals, REALIZATION_FLAGS, realizationFacts, realizationIn } from '../flags/realization.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { LABELS_COLUMN, nameFirst, VLAN_COLUMN } from '../views/network-columns.ts';
+import { CIDR_COLUMN, LABELS_COLUMN, nameFirst, VLAN_COLUMN, VRF_COLUMN } from '../views/network-columns.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 const POLICIES = ['refuse', 'oldest'] as const;
@@ -76,8 +76,8 @@ const CHANGE_FLAGS: readonly Flag[] = [
 
 const COLUMNS: readonly OutputColumn<Network>[] = [
   { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
-  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
-  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  CIDR_COLUMN,
+  VRF_COLUMN,
   { name: 'gateway', head: 'Gateway', rank: 6, cell: ({ gateway }) => gateway ?? '' },
   { name: 'name', head: 'Name', rank: 3, shrinksTo: 12, cell: ({ name }) => name },
   { name: 'tags', head: 'Tags', rank: 8, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },

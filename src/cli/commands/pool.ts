@@ -12,6 +12,7 @@ import { readableCount } from '../output/count.ts';
 import { sortColumnsOf, viewFlags } from '../output/view.ts';
 import { roomColumns } from '../views/room-columns.ts';
 import type { ReportedRoom, RoomStats } from '../../api/wording/room.ts';
+import { NETWORK_COLUMN } from '../views/network-columns.ts';
 
 const STRATEGIES = ['round-robin', 'lowest', 'random'] as const;
 
@@ -42,15 +43,7 @@ const ttlText = ({ min_ttl, ttl, max_ttl }: Pool) =>
 const COLUMNS: readonly OutputColumn<Row>[] = [
   { name: 'name', head: 'Name', rank: 1, cell: ({ name }) => name },
   { name: 'range', head: 'Range', rank: 2, cell: ({ range }) => range },
-  {
-    name: 'network',
-    head: 'Network',
-    rank: 4,
-    shrinksTo: 18,
-    wraps: true,
-    cell: ({ network }) => network,
-    named: (row, names) => names.describe(row.network_id, row.network),
-  },
+  NETWORK_COLUMN,
   { name: 'used', head: 'Used', rank: 3, cell: ({ allocated, total }) => `${allocated} of ${total}` },
   { name: 'purpose', head: 'Purpose', rank: 5, shrinksTo: 12, cell: ({ purpose = '' }) => purpose },
   { name: 'strategy', head: 'Strategy', rank: 7, cell: ({ strategy = '' }) => strategy },

@@ -9,6 +9,7 @@ import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
 import { VM_WIDTH } from '../views/short-list.ts';
+import { NETWORK_COLUMN } from '../views/network-columns.ts';
 
 /** A reservation as the command line shows it. */
 type Row = Reservation & { readonly network: string };
@@ -19,15 +20,7 @@ const RESERVATIONS: ListLayout<Row> = {
   columns: [
     { name: 'range', head: 'Range', rank: 1, cell: ({ range }) => range },
     { name: 'id', head: 'ID', rank: 2, cell: ({ id }) => id },
-    {
-      name: 'network',
-      head: 'Network',
-      rank: 4,
-      shrinksTo: 18,
-      wraps: true,
-      cell: ({ network }) => network,
-      named: (row, names) => names.describe(row.network_id, row.network),
-    },
+    NETWORK_COLUMN,
     { name: 'vm_id', head: 'VM', rank: 5, shrinksTo: VM_WIDTH, cell: formatOwner, exact: ({ vm_id }) => vm_id ?? '' },
     {
       name: 'expires_at',

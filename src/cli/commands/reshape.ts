@@ -9,7 +9,7 @@ import { wrap } from '../help/wrap.ts';
 import type { Flag } from '../parse/flag.ts';
 import { defined, flagError, type Input, missingInputError } from '../parse/input.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
-import { nameFirst, vlanColumnBy } from '../views/network-columns.ts';
+import { CIDR_COLUMN, nameFirst, vlanColumnBy } from '../views/network-columns.ts';
 
 const GATEWAYS = ['first', 'last', 'none'] as const;
 const COMMON: readonly Flag[] = [
@@ -26,7 +26,7 @@ type Row = Reshaped['after'][number] & { readonly state: string };
 
 const COLUMNS: readonly OutputColumn<Row>[] = [
   { name: 'state', head: '', rank: 1, cell: ({ state }) => state, color: ({ state }) => (state === 'before' ? 'dim' : 'green') }, // prettier-ignore
-  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+  CIDR_COLUMN,
   { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf) },
   { name: 'id', head: 'ID', rank: 3, cell: ({ id }) => id },
   { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
@@ -106,10 +106,7 @@ export const networkSplit: Command = {
   run: async (context) => {
     const { input, client } = context;
     const { operand = '' } = input;
-    const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) {
-      throw missingInputError('a size', `network split ${shellWord(operand)} --length 25`);
-    }
+    const prefix_length = lengthOf(input, 'split', 25);
     const request = {
       prefix_length,
       ...defined({
@@ -136,10 +133,7 @@ export const networkMerge: Command = {
   run: async (context) => {
     const { input, client } = context;
     const { operand = '' } = input;
-    const prefix_length = input.whole('length', 0, 128);
-    if (prefix_length === undefined) {
-      throw missingInputError('a size', `network merge ${shellWord(operand)} --length 24`);
-    }
+    const prefix_length = lengthOf(input, 'merge', 24);
     return show(
       context,
       await (await client()).networks.merge(operand, { prefix_length, ...commonOf(input) }, whereOf(input)),
@@ -193,3 +187,9 @@ export const networkMove: Command = {
     return show(context, await (await client()).networks.move(operand, { vrf, ...commonOf(input) }, whereOf(input)));
   },
 };
+
+function lengthOf(input: Input, verb: string, example: number): number {
+  const length = input.whole('length', 0, 128);
+  if (length !== undefined) return length;
+  throw missingInputError('a size', `network ${verb} ${shellWord(input.operand ?? '')} --length ${example}`);
+}

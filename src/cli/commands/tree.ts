@@ -2,7 +2,7 @@ import type { ListedNetwork } from '../../client/client.ts';
 import { type Command, VRF_FLAG } from '../command.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
-import { LABELS_COLUMN, nameFirst, VLAN_COLUMN } from '../views/network-columns.ts';
+import { LABELS_COLUMN, nameFirst, VLAN_COLUMN, VRF_COLUMN } from '../views/network-columns.ts';
 
 const COLUMNS: readonly OutputColumn<ListedNetwork>[] = [
   {
@@ -21,7 +21,7 @@ const COLUMNS: readonly OutputColumn<ListedNetwork>[] = [
   },
   { name: 'name', head: 'Name', rank: 2, shrinksTo: 12, cell: ({ name }) => name },
   { name: 'id', head: 'ID', rank: 4, cell: ({ id }) => id },
-  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  VRF_COLUMN,
   { name: 'tags', head: 'Tags', rank: 7, shrinksTo: 10, cell: ({ tags }) => tags.join(',') },
   { name: 'description', head: 'Description', rank: 6, shrinksTo: 12, cell: ({ description }) => description },
 ];

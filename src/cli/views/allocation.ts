@@ -5,7 +5,7 @@ import { metadataFacts, nameFacts } from '../flags/metadata.ts';
 import { shortAge } from '../output/age.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
 import { shortColumnsOf, VM_WIDTH } from './short-list.ts';
-import { LABELS_COLUMN } from './network-columns.ts';
+import { LABELS_COLUMN, VRF_COLUMN } from './network-columns.ts';
 import { fullTitleOf } from '../../api/wording/network-title.ts';
 import type { Context } from '../command.ts';
 
@@ -104,7 +104,7 @@ export const ALLOCATIONS: ListLayout<NetworkAllocation> = {
       cell: ({ network }) => network,
       named: (row, names) => names.describe(row.network_id, row.network),
     },
-    { name: 'vrf', head: 'VRF', rank: 7, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+    { ...VRF_COLUMN, rank: 7 },
     {
       name: 'status',
       head: 'Status',

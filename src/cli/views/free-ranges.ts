@@ -1,10 +1,9 @@
 // The list of `ippool list --free`.
 import type { WithheldCause } from '../../api/values/withheld.ts';
 import type { Client, Network } from '../../client/client.ts';
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { readableCount } from '../output/count.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
-import { nameFirst, vlanColumnBy } from './network-columns.ts';
+import { nameFirst, vlanColumnBy, VRF_COLUMN } from './network-columns.ts';
 
 /** The number of ranges in a page. */
 const PAGE = 1000;
@@ -34,7 +33,7 @@ const COLUMNS: readonly OutputColumn<FreeRange>[] = [
   },
   { name: 'network', head: 'Network', rank: 5, cell: ({ network }) => network },
   { name: 'network_name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ network_name }) => network_name },
-  { name: 'vrf', head: 'VRF', rank: 3, cell: ({ vrf }) => (vrf === DEFAULT_VRF ? '' : vrf), exact: ({ vrf }) => vrf },
+  { ...VRF_COLUMN, rank: 3 },
 ];
 
 const POOL: OutputColumn<FreeRange> = { name: 'pool', head: 'Pool', rank: 2, cell: ({ pool = '' }) => pool };

@@ -1,5 +1,6 @@
 // The columns that several tables share on a terminal.
 import { formatMetadata } from '../../api/metadata/metadata-text.ts';
+import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import type { Network } from '../../client/client.ts';
 import { type Labeled, userLabelsOf } from '../../core/own-labels.ts';
 import type { OutputColumn } from '../output/table.ts';
@@ -9,6 +10,33 @@ export const LABELS_COLUMN: OutputColumn<Labeled> = {
   head: 'Labels',
   rank: Infinity,
   cell: (item) => formatMetadata('labels', userLabelsOf(item)),
+};
+
+export const CIDR_COLUMN: OutputColumn<Pick<Network, 'cidr'>> = {
+  name: 'cidr',
+  head: 'CIDR',
+  rank: 1,
+  cell: ({ cidr }) => cidr,
+};
+
+/** A terminal hides this column while all rows are in the default VRF. */
+export const VRF_COLUMN: OutputColumn<Pick<Network, 'vrf'>> = {
+  name: 'vrf',
+  head: 'VRF',
+  rank: 5,
+  cell: ({ vrf }) => (vrf === DEFAULT_VRF ? '' : vrf),
+  exact: ({ vrf }) => vrf,
+};
+
+/** The network of a pool or a reservation. */
+export const NETWORK_COLUMN: OutputColumn<{ readonly network: string; readonly network_id: string }> = {
+  name: 'network',
+  head: 'Network',
+  rank: 4,
+  shrinksTo: 18,
+  wraps: true,
+  cell: ({ network }) => network,
+  named: (row, names) => names.describe(row.network_id, row.network),
 };
 
 export const VLAN_COLUMN: OutputColumn<Pick<Network, 'vlan'>> = {

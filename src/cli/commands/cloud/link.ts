@@ -8,6 +8,7 @@ import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
 import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
+import { CIDR_COLUMN } from '../../views/network-columns.ts';
 
 // The commands that relate discovered resources to ippool's networks: links, mappings to VRFs, and rules.
 
@@ -30,7 +31,7 @@ const LINKS: ListLayout<Link> = {
       cell: ({ network_id }) => network_id,
       named: ({ network_id }, names) => names.title(network_id),
     },
-    { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
+    CIDR_COLUMN,
     { name: 'vrf', head: 'VRF', rank: 4, shrinksTo: 12, cell: ({ vrf }) => vrf },
     ...PLACE,
     { name: 'resource_id', head: 'Resource', rank: 2, cell: ({ resource_id }) => resource_id },

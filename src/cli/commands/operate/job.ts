@@ -2,7 +2,7 @@ import type { Job, UseOfNetwork } from '../../../client/client.ts';
 import type { Command } from '../../command.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { sortColumnsOf, viewFlags } from '../../output/view.ts';
-import { nameFirst, vlanColumnBy } from '../../views/network-columns.ts';
+import { CIDR_COLUMN, nameFirst, vlanColumnBy, VRF_COLUMN } from '../../views/network-columns.ts';
 import { readableCount } from '../../output/count.ts';
 import { roomStatsOf } from '../../../api/wording/room.ts';
 import { showingRoom } from '../../views/room-columns.ts';
@@ -78,8 +78,8 @@ const numbers = (names: readonly (readonly [keyof UseOfNetwork, string, number])
   }));
 
 const COLUMNS: readonly OutputColumn<UseOfNetwork>[] = [
-  { name: 'cidr', head: 'CIDR', rank: 1, cell: ({ cidr }) => cidr },
-  { name: 'vrf', head: 'VRF', rank: 5, cell: ({ vrf }) => (vrf === 'default' ? '' : vrf), exact: ({ vrf }) => vrf },
+  CIDR_COLUMN,
+  VRF_COLUMN,
   { name: 'network_id', head: 'ID', rank: 9, cell: ({ network_id }) => network_id },
   { name: 'name', head: 'Name', rank: 4, shrinksTo: 12, cell: ({ name }) => name },
   { name: 'tenant', head: 'Tenant', rank: 6, cell: ({ tenant }) => tenant },
