@@ -102,14 +102,6 @@ class AccessOffline {
     return type === 'tenant_set' ? 'tenants' : 'tokens';
   }
 
-  afterReplay(event: AccessEvent): AccessEvent {
-    return event;
-  }
-
-  afterMove(event: AccessEvent): AccessEvent {
-    return event;
-  }
-
   notAfter(event: AccessEvent, time: number): AccessEvent {
     if (event.at <= time) return event;
     if (event.type !== 'tenant_set') return { ...event, at: time };

@@ -123,7 +123,6 @@ export class InstallationReducer {
       empty: () => new InstallationReducer(),
       isEmpty: () => installation.webhooks.size + installation.accounts.size === 0,
       kindOf: ({ type }: InstallationEvent) => KINDS[type],
-      afterReplay: (event: InstallationEvent) => event,
       // In another store, event IDs are different, and so are the nodes.
       afterMove: (event: InstallationEvent) => {
         if (['account_set', 'service_recovered', 'retention_set'].includes(event.type)) return event;
@@ -133,7 +132,6 @@ export class InstallationReducer {
       },
       afterRestore: (): InstallationEvent[] =>
         installation.recovery ? [{ ...installation.recovery, is_copy: true }] : [],
-      notAfter: (event: InstallationEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }
 }

@@ -91,9 +91,7 @@ export class RosterReducer {
       empty: () => new RosterReducer(emptySite()),
       isEmpty: () => true,
       kindOf: () => undefined,
-      afterReplay: (event: RosterEvent) => event,
-      afterMove: (event: RosterEvent) => event,
-      notAfter: (event: RosterEvent, time: number) => notAfter(event, time),
+      notAfter,
       afterRestore: (at: number, lost: readonly DomainEvent[]) => decideSiteLoss(this.#site, at, lost),
     };
   }

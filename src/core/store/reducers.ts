@@ -116,19 +116,19 @@ export interface OfflineReducer<E extends DomainEvent = DomainEvent> {
   kindOf(event: E): string | undefined;
   /**
    * Normalizes a snapshot event for comparing two replays of the same history, by removing what may differ between them. Returns undefined
-   * to leave the event out of the comparison.
+   * to leave the event out of the comparison. If the method is absent, events are compared as they are.
    */
-  afterReplay(event: E): DomainEvent | undefined;
+  afterReplay?(event: E): DomainEvent | undefined;
   /**
    * Normalizes a snapshot event for comparing a state with its copy in another store, by removing what may differ between them. Returns
-   * undefined to leave the event out of the comparison.
+   * undefined to leave the event out of the comparison. If the method is absent, events are compared as they are.
    */
-  afterMove(event: E): DomainEvent | undefined;
+  afterMove?(event: E): DomainEvent | undefined;
   /**
    * Rewrites a snapshot event as if nothing had happened after `time` (milliseconds since 1970), or returns the same object if it needs no
-   * change. This repairs a folder that was written while the clock was ahead.
+   * change. This repairs a folder that was written while the clock was ahead. If the method is absent, only `at` is changed.
    */
-  notAfter(event: E, time: number): E;
+  notAfter?(event: E, time: number): E;
   /**
    * Returns the events to apply before serving a state that may lack recent changes, such as a restored backup.
    *
@@ -313,12 +313,14 @@ export class Reducers implements ClaimedState {
 
   /** See {@link OfflineReducer.afterReplay}. */
   afterReplay(event: DomainEvent): DomainEvent | undefined {
-    return this.#of(event).offline.afterReplay(event);
+    const { offline } = this.#of(event);
+    return offline.afterReplay ? offline.afterReplay(event) : event;
   }
 
   /** See {@link OfflineReducer.afterMove}. */
   afterMove(event: DomainEvent): DomainEvent | undefined {
-    return this.#of(event).offline.afterMove(event);
+    const { offline } = this.#of(event);
+    return offline.afterMove ? offline.afterMove(event) : event;
   }
 
   /** See {@link OfflineReducer.afterRestore}. */
@@ -328,7 +330,8 @@ export class Reducers implements ClaimedState {
 
   /** See {@link OfflineReducer.notAfter}. */
   notAfter(event: DomainEvent, time: number): DomainEvent {
-    return this.#of(event).offline.notAfter(event, time);
+    const { at = time } = event;
+    return this.#of(event).offline.notAfter?.(event, time) ?? (at <= time ? event : { ...event, at: time });
   }
 
   /** All sections of all families at the moment of the call; see {@link Reducer.export}. */

@@ -67,8 +67,6 @@ export class ProviderReducer {
       empty: () => new ProviderReducer(),
       isEmpty: () => observed.sources.size === 0,
       kindOf: ({ type }: ProviderEvent) => (type === 'provider_set' ? 'providers' : undefined),
-      afterReplay: (event: ProviderEvent) => event,
-      afterMove: (event: ProviderEvent) => event,
       notAfter,
     };
   }

@@ -93,8 +93,6 @@ export class HostReducer {
       empty: () => new HostReducer(),
       isEmpty: () => true,
       kindOf: ({ type }: FamilyEvent) => (type === 'host_reported' ? 'hosts' : undefined),
-      afterReplay: (event: FamilyEvent) => event,
-      afterMove: (event: FamilyEvent) => event,
       notAfter: (event: FamilyEvent, time: number) => (event.at <= time ? event : movedBack(event, time)),
       afterRestore: (at: number) => decideAwaited(hosts.all.values(), at),
     };

@@ -56,9 +56,6 @@ export class PlanReducer {
       empty: () => new PlanReducer(),
       isEmpty: () => plans.all.size === 0 && plans.renumberings.all.size === 0,
       kindOf: ({ type }: PlanEvent) => KINDS[type],
-      afterReplay: (event: PlanEvent) => event,
-      afterMove: (event: PlanEvent) => event,
-      notAfter: (event: PlanEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }
 }

@@ -63,9 +63,6 @@ export class DriftReducer {
       empty: () => new DriftReducer(),
       isEmpty: () => records.links.size + records.mappings.size + records.rules.length === 0,
       kindOf: ({ type }: DriftEvent) => KINDS[type],
-      afterReplay: (event: DriftEvent) => event,
-      afterMove: (event: DriftEvent) => event,
-      notAfter: (event: DriftEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }
 }

@@ -65,10 +65,7 @@ export class ProposalReducer {
       empty: () => new ProposalReducer(),
       isEmpty: () => table.snapshot().length === 0,
       kindOf: ({ type }: ProposalEvent) => KINDS[type],
-      afterReplay: (event: ProposalEvent) => event,
-      afterMove: (event: ProposalEvent) => event,
       afterRestore: (at: number) => decideAfterRestore(table, at),
-      notAfter: (event: ProposalEvent, time: number) => (event.at <= time ? event : { ...event, at: time }),
     };
   }
 }
