@@ -33,10 +33,16 @@ export async function backupCluster(
   how: OfflineBackup,
   receive: Receive,
 ): Promise<void> {
+  const { reducers, origin } = await readCluster(cluster, registry);
+  await receive(linesOf(reducers, origin, how));
+}
+
+/** @throws PoolError `data_mismatch` when the database has no data */
+export async function readCluster(cluster: ClusterSource, registry: Reducers) {
   const reducers = registry.empty();
   const origin = await cluster.read(reducers);
   if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
-  await receive(linesOf(reducers, origin, how));
+  return { reducers, origin };
 }
 
 function linesOf(

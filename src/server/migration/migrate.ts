@@ -4,7 +4,7 @@ import type { DomainEvent, Reducers } from '../../core/store/reducers.ts';
 import { createDataFolder } from '../../core/store/journal/create.ts';
 import { inspect, load } from '../../core/store/journal/offline.ts';
 import type { Past } from '../../core/store/history.ts';
-import { commitsOf } from './backup.ts';
+import { commitsOf, readCluster } from './backup.ts';
 import { type StateSummary, stateSummaryOf } from './checksum.ts';
 import { pastOf } from './past.ts';
 
@@ -75,9 +75,7 @@ export async function betweenClusters(
 
 async function stateOf(cluster: ClusterSource, registry: Reducers, options: MigrationOptions) {
   await cluster.refuseLive();
-  const reducers = registry.empty();
-  const origin = await cluster.read(reducers);
-  if (reducers.isEmpty()) throw new PoolError('data_mismatch', `${cluster.place} has no data`);
+  const { reducers, origin } = await readCluster(cluster, registry);
   return { reducers, past: await pastBefore(origin, options) };
 }
 

@@ -1,4 +1,4 @@
-import { PoolError } from '../../../base/errors.ts';
+import { fieldError, PoolError } from '../../../base/errors.ts';
 import { type Cidr, contains, formatCidr } from '../../../base/net/cidr.ts';
 import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
 import type { Container } from '../tree/container.ts';
@@ -34,12 +34,7 @@ export function decideAddContainer(
   { cidr, vrf = DEFAULT_VRF, ...spec }: ContainerSpec & { readonly cidr: Cidr },
   origin: Origin,
 ): ContainerEvent[] {
-  if (pool.find(id) ?? pool.tree.find(id)) {
-    throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
-  }
-  if (!isVrfName(vrf)) {
-    throw new PoolError('invalid_request', `vrf is invalid: it must be ${VRF_RULE}`, { field: 'vrf' });
-  }
+  refuseInvalidIdentity(pool, id, vrf);
   const text = formatCidr(cidr);
   const same = pool.tree.at(cidr, vrf);
   if (same) throw overlapError(`cidr ${text} is already used by container ${same.id}`, same);
@@ -146,4 +141,12 @@ export function refuseContainers(
   const field = namesake.id === id ? 'id' : 'name';
   const text = `The ${field} ${field === 'id' ? id : String(name)} is already used by container ${namesake.id}: rename or delete that container first`;
   throw new PoolError('network_exists', text, { field, network: namesake.id });
+}
+
+/** Checks the ID and the VRF of a new network or container. */
+export function refuseInvalidIdentity(pool: AddressSpace, id: string, vrf: string): void {
+  if (pool.find(id) ?? pool.tree.find(id)) {
+    throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
+  }
+  if (!isVrfName(vrf)) throw fieldError('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
 }

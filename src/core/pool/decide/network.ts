@@ -4,7 +4,7 @@ import { type Address, BITS, formatAddress } from '../../../base/net/address.ts'
 import { type Cidr, contains, firstHost, formatCidr, lastAddress, lastHost, overlaps } from '../../../base/net/cidr.ts';
 import { formatRange, normalizeRanges, parseRange, type Range } from '../../../base/net/range.ts';
 import { findSpecialUse } from '../../../base/net/special-use.ts';
-import { DEFAULT_VRF, isVrfName, VRF_RULE } from '../../../base/net/vrf.ts';
+import { DEFAULT_VRF } from '../../../base/net/vrf.ts';
 import type { ListChange } from '../../../base/collections/list-change.ts';
 import { fieldError, PoolError } from '../../../base/errors.ts';
 import { inflect, plural } from '../../../base/plural.ts';
@@ -13,6 +13,7 @@ import type { NetworkSettings } from '../network/network-settings.ts';
 import { changeMetadata, type MetadataChange } from '../network/metadata.ts';
 import type { Network } from '../network/network.ts';
 import { type LifecycleSpec, lifecycleOf } from '../network/network-status.ts';
+import { refuseInvalidIdentity } from './container.ts';
 import type { AddressSpace } from '../address-space.ts';
 import { isScattered } from '../network/scattered.ts';
 import { restorableFor } from '../snapshot/snapshot.ts';
@@ -85,11 +86,8 @@ export function decideAddNetwork(
   spec: NetworkSpec & { readonly cidr: Cidr },
   origin: Origin,
 ): PoolEvent[] {
-  if (pool.find(id) ?? pool.tree.find(id)) {
-    throw new PoolError('network_exists', `Network ${id} already exists`, { network: id });
-  }
   const { vrf = DEFAULT_VRF } = spec;
-  if (!isVrfName(vrf)) throw fieldError('vrf', `vrf is invalid: it must be ${VRF_RULE}`);
+  refuseInvalidIdentity(pool, id, vrf);
 
   const excluded = [...(spec.excluded ?? []), ...endsOf(spec.cidr, spec)];
   const gateway = gatewayIn(spec.cidr, spec.gateway ?? undefined, spec.meta);

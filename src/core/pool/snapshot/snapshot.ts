@@ -149,7 +149,7 @@ function whereOf({ id, vrfField }: NetworkHead): EventNetwork {
 
 /** The event that adds a network as it is now. */
 export function networkAdded(network: NetworkHead): NetworkAdded {
-  const { id, vrfField, cidrText, gatewayText, settings, created_at, updated_at, created_by } = network;
+  const { id, vrfField, cidrText, gatewayText, settings } = network;
   return {
     type: 'network_added',
     network: id,
@@ -157,21 +157,24 @@ export function networkAdded(network: NetworkHead): NetworkAdded {
     cidr: cidrText,
     ...(gatewayText === undefined ? {} : { gateway: gatewayText }),
     ...settings,
-    ...SNAPSHOT,
-    ...(created_by !== undefined && { actor: created_by }),
-    at: created_at,
-    ...(updated_at === created_at ? {} : { updated_at }),
+    ...creationOf(network),
   };
 }
 
 function containerAdded(container: CapturedContainer): ContainerChanged {
-  const { id, vrfField, cidrText, settings, created_at, updated_at, created_by } = container;
+  const { id, vrfField, cidrText, settings } = container;
   return {
     type: 'container_added',
     network: id,
     ...vrfField,
     cidr: cidrText,
     ...settings,
+    ...creationOf(container),
+  };
+}
+
+function creationOf({ created_at, updated_at, created_by }: NetworkHead | CapturedContainer) {
+  return {
     ...SNAPSHOT,
     ...(created_by !== undefined && { actor: created_by }),
     at: created_at,
