@@ -13,7 +13,7 @@ const NOTES: Readonly<Partial<Record<SettingName, string>>> = {
   data: 'See [Data folder](../operate/data-folder.md). The command `ipam` defaults to `./ipam-data`.',
   exclude: 'The network, broadcast, and gateway addresses are always excluded.',
   strategy: '`round-robin` reuses a released address as late as possible, so that stale ARP entries do no harm.',
-  sticky: 'Applies to the network `default`. An existing folder keeps its stored value, which may be 0.',
+  sticky: 'Applies to the network `default`.',
   'dns-server': 'See [Your own DNS server](../guides/site-dns.md).',
   'require-existing': 'This keeps an unmounted volume from looking like an empty network.',
   'allow-host':
