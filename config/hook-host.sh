@@ -101,6 +101,10 @@ read_settings() {
   # The file can contain commands, so nobody else may run it, least of all root.
   # shellcheck disable=SC3067 # dash, bash, and BusyBox have -O
   [ -O "$settings" ] || fail "$settings belongs to $owner: run this command as that user"
+  # The shell would add the carriage return to each value. libvirt's wrapper reads the file too, so the file itself must change.
+  if grep -q "^[^#][^#]*$(printf '\r')\$" "$settings"; then
+    fail "$settings has Windows line ends: run sed -i 's/\\r\$//' $settings"
+  fi
 
   # shellcheck disable=SC2046 # the names are a list of words
   unset $(env | sed -n 's/^\(IPPOOL_[A-Z0-9_]*\)=.*/\1/p')

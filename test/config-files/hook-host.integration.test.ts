@@ -80,6 +80,30 @@ describe('hook-host.sh end-leaks', { skip }, () => {
   });
 });
 
+describe('the settings of hook-host.sh', { skip }, () => {
+  for (const command of ['offer', 'end-leaks', 'install libvirt', 'install leak-timer']) {
+    it(`${command} names Windows line ends as the cause, and works after the advised command`, async (t) => {
+      const { folder, settingsFile, run } = await start(t, 'a');
+      mkdirSync(join(folder, 'etc/cron.d'));
+      writeFileSync(join(folder, 'vms'), 'a\n');
+      writeFileSync(settingsFile, `${readFileSync(settingsFile, 'utf8')}\n`.replaceAll('\n', '\r\n'));
+
+      const { code, stderr } = await run(`config/hook-host.sh ${command}`);
+      const [, advice] = /^ippool: \S+ has Windows line ends: run (.*)$/m.exec(stderr) ?? assert.fail(stderr);
+      assert.equal(code, 1);
+
+      await run(advice);
+      assert.equal((await run('config/hook-host.sh end-leaks')).code, 0);
+    });
+  }
+
+  it('accepts a Windows line end after a comment', async (t) => {
+    const { settingsFile, endLeaks } = await start(t, 'a');
+    appendFileSync(settingsFile, '# pasted\r\nexport IPPOOL_VM_NETWORK=default # the LAN\r\n');
+    assert.deepEqual(await endLeaks('a\n'), SILENT);
+  });
+});
+
 describe('hook-host.sh update', { skip }, () => {
   /** Gives libvirt an outdated copy of the hook, and a wrapper that the user has edited. */
   function installOutdated({ folder, settingsFile }) {
