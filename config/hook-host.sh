@@ -134,12 +134,14 @@ refuse_former_names() {
   refuse_former_name IPPOOL_NETWORK IPPOOL_VM_NETWORK
 }
 
-# post PATH SECONDS TYPE BODY: sets $status and $body, or fails without a response. Neither the body nor the token is an argument of
+# request METHOD PATH SECONDS TYPE BODY: sets $status and $body, or fails without a response. Neither the body nor the token is an argument of
 # curl: a list can be too long, and ps would show the token.
-post() {
+request() {
+  method=$1
+  shift
   body=$(printf %s "$4" | curl --disable --silent --show-error --noproxy '*' --max-time "$2" --write-out '%{http_code}' \
     ${IPPOOL_CACERT:+--cacert "$IPPOOL_CACERT"} --header "Content-Type: $3" --header "Accept: $3" --header @/dev/fd/3 \
-    --data-binary @- "${url%/}/api/v1/$1" 3<<END
+    --request "$method" --data-binary @- "${url%/}/api/v1/$1" 3<<END
 ${IPPOOL_TOKEN:+Authorization: Bearer $IPPOOL_TOKEN}
 END
   ) || return
@@ -159,12 +161,12 @@ has_wrapper() {
   [ -f "$hooks/vm-hook.sh" ] && grep -qs "^[^#]*$settings" "$hooks/qemu"
 }
 
-# The hook needs a service of its own version, or every start fails. This request names no VM, so it changes nothing.
+# The hook needs a service of its own version. This request names no VM, so it changes nothing, and 2.0.0 refuses its parameter.
 ask_service() {
-  post hook/start 5 text/plain '' 2>/dev/null || status='' body=''
+  request DELETE 'hook/release?host=none&pending=&saved=' 5 text/plain '' 2>/dev/null || status='' body=''
   case $status:$body in
-    *:'ippool '*) ;;
-    40[345]:*) fail "the service at $url does not know this version's hook: check IPPOOL_URL, or upgrade the service, and repeat this command" ;;
+    200:'ippool '* | 40[13]:'ippool '* | 429:'ippool '* | 5??:'ippool '*) ;;
+    40[0345]:*) fail "the service at $url does not know this version's hook: check IPPOOL_URL, or upgrade the service, and repeat this command" ;;
     *) return 1 ;;
   esac
 }
@@ -271,13 +273,10 @@ install_timer() {
   grep -qsxE 'crond?' /proc/[0-9]*/comm || warn 'cron is not running'
 }
 
-# Under libvirt, the offer comes from the same script as the starts, with the same default.
+# Under libvirt, the offer comes from the same script as the starts.
 offer() {
   read_settings
-  if has_wrapper; then
-    export IPPOOL_RELEASE="${IPPOOL_RELEASE:-stop}"
-    exec "$hooks/vm-hook.sh" offer
-  fi
+  if has_wrapper; then exec "$hooks/vm-hook.sh" offer; fi
   require_files vm-hook.sh
   exec "$config/vm-hook.sh" offer
 }
@@ -298,6 +297,9 @@ print_texts() {
 # releases nothing while most of the host's VMs are missing.
 end_leaks() {
   read_settings
+  # libvirt's list lacks the domains that are saved or not defined yet. The hook knows those, and releases the others with any call.
+  if $1 && has_wrapper && [ -z "${IPPOOL_LIST_COMMAND:-}" ]; then offer >/dev/null; fi
+
   grace=${IPPOOL_GRACE_SECONDS:-600}
   case $grace in *[!0-9]* | 0?*) fail "IPPOOL_GRACE_SECONDS is $grace: it must be a number of seconds" 2 ;; esac
   listing=${IPPOOL_LIST_COMMAND:-virsh --readonly --connect qemu:///system list --all --uuid}
@@ -307,7 +309,7 @@ To use another one, set IPPOOL_LIST_COMMAND in $settings"
   host=$(printf '%s\n' "${IPPOOL_HYPERVISOR:-$(uname -n)}" | json_strings)
   live=$(printf '%s\n' "$ids" | json_strings)
   claims="\"complete\":true,\"allow_empty\":true,\"spare_most\":$1,\"grace_seconds\":$grace,\"dry_run\":false"
-  post reconcile 50 application/json "{\"host\":$host,$claims,\"live\":[$live]}" || fail "no response from $url"
+  request POST reconcile 50 application/json "{\"host\":$host,$claims,\"live\":[$live]}" || fail "no response from $url"
 
   case $status:$body in
     200:*'"missing":['*) ;;

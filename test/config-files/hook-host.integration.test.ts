@@ -1,11 +1,22 @@
 import assert from 'node:assert/strict';
-import { appendFileSync, chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Client } from '../../src/client/client.ts';
 import { startService } from '../cli/in-process.ts';
-import { missingTools } from '../support/programs/tools.ts';
+import { withServer } from '../compatibility/surface/checkout.ts';
+import { previousRelease } from '../support/programs/releases.ts';
+import { missingProgram, missingTools } from '../support/programs/tools.ts';
 import { hookHostIn } from './hook-host.ts';
 import { HOOK } from './hook-run.ts';
 
@@ -161,6 +172,33 @@ describe('hook-host.sh update', { skip }, () => {
     assert.match(stderr, /does not know this version's hook: .* upgrade the service/);
     assert.deepEqual([code, read()], [1, before]);
   });
+});
+
+describe('hook-host.sh beside the libvirt wrapper', { skip: skip || missingProgram(previousRelease) }, () => {
+  function installWrapper({ folder, settingsFile }, hook = HOOK) {
+    copyFileSync(hook, join(folder, 'etc/libvirt/hooks/vm-hook.sh'));
+    writeFileSync(join(folder, 'etc/libvirt/hooks/qemu'), `. ${settingsFile}\n`);
+  }
+
+  it("end-leaks sends no list of libvirt's, which would lack a VM that is imported or saved", async (t) => {
+    const host = await start(t, 'a', 'b', 'imported');
+    host.configure({ IPPOOL_LIST_COMMAND: '', PATH: `${host.folder}:${process.env.PATH}` });
+    writeFileSync(join(host.folder, 'virsh'), '#!/bin/sh\necho a b\n', { mode: 0o755 });
+    installWrapper(host);
+
+    for (let round = 0; round < 2; round++) assert.deepEqual(await host.endLeaks(''), SILENT);
+    assert.deepEqual(await host.owners(), ['a', 'b', 'imported']);
+  });
+
+  it('update keeps the copy while the service is of the previous release', (t) =>
+    withServer(previousRelease(), ['--memory'], async ({ url }) => {
+      const host = await makeHost(t, url);
+      installWrapper(host, previousRelease('config/vm-hook.sh'));
+
+      const { code, stderr } = await host.run('config/hook-host.sh update');
+      assert.equal(code, 1);
+      assert.match(stderr, /upgrade the service/);
+    }));
 });
 
 describe('hook-host.sh install offer-timer', { skip }, () => {

@@ -1,6 +1,6 @@
 // When the hook releases without a `destroy`. test/faults/guests mixes these steps, and test/libvirt/wrapper takes them with real daemons.
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -176,6 +176,26 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
     reboot();
     await hook('offer', onStop);
     assert.equal(await hook('start web', hv2), ip);
+  });
+
+  it('the states that 3.0.0 has kept still end the domains of an earlier boot, and the undefined ones', async (t) => {
+    const { folder, service, hook } = await makeSite(t);
+    const kept = await hook('start web');
+    for (const vm of ['crashed', 'undefined']) await hook(`start ${vm}`);
+    const states = join(folder, 'run/hv1');
+    const [, machine] = readdirSync(states)
+      .find((name) => name.startsWith('.vms,'))
+      .split(',');
+    const fixture = new URL('../compatibility/hook/fixture-v3.0.0-states/', import.meta.url);
+    for (const name of readdirSync(states))
+      if (name.startsWith('.vms,')) rmSync(join(states, name), { recursive: true });
+    for (const name of readdirSync(fixture)) {
+      cpSync(new URL(name, fixture), join(states, name.replace('MACHINE', machine)), { recursive: true });
+    }
+
+    await hook('offer');
+    assert.equal(await hook('start web', { IPPOOL_HYPERVISOR: 'hv2' }), kept);
+    assert.equal((await Array.fromAsync(service.client.allocations.list())).length, 1);
   });
 
   it("a hook's address gets no lease from its pool", async (t) => {

@@ -89,6 +89,7 @@ describe('a host with the timers of the generic hook', { skip }, () => {
       cmp vm-hook.sh /etc/libvirt/hooks/vm-hook.sh; cmp libvirt/wrapper.sh /etc/libvirt/hooks/qemu`);
     assert.doesNotMatch(await host.run('ippool setup upgrade --dry-run'), /generic hook/);
     await host.run('virsh destroy vm1; virsh undefine vm1');
+    await paste(OFFER_BY_HAND);
     assert.deepEqual(await addresses(), {});
   });
 
@@ -123,8 +124,10 @@ describe('a host with the timers of the generic hook', { skip }, () => {
     for (const number of [1, 2]) await define(host, number, 'network', 'default');
     await host.run('virsh start --paused vm1; virsh start --paused vm2');
 
-    const withoutRelease = `echo export IPPOOL_RELEASE=never >> ${SETTINGS_FILE}`;
-    await assertEndsLeak('vm2', `${withoutRelease}; virsh destroy vm2; virsh undefine vm2`);
+    const { vm2: _, ...others } = await addresses();
+    await host.run('virsh destroy vm2; virsh undefine vm2');
+    assert.equal(await tick(), '');
+    assert.deepEqual(await addresses(), others);
   });
 
   it("after a restore, the timer brings back the wrapper's addresses, although the machine has been renamed", async () => {

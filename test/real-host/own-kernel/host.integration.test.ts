@@ -61,7 +61,7 @@ function testOnOwnKernel(): void {
       apparmor_parser --replace /etc/apparmor.d/usr.sbin.dnsmasq`);
   });
 
-  it('a guest starts through the shipped wrapper, and its stop releases the address', async () => {
+  it('a guest starts through the shipped wrapper, and keeps its address until it is undefined', async () => {
     await host.run(
       `systemctl start ippool; cd /usr/lib/ippool\n${WRITE_SETTINGS}${INSTALL_WRAPPER}virsh net-start default`,
     );
@@ -72,8 +72,14 @@ function testOnOwnKernel(): void {
     assert.deepEqual(await addresses(), { vm8: '172.16.0.2' });
     await host.run('ls /var/lib/ippool-vm-hook/*/*/*,172.16.0.2,*.json');
 
-    await host.run('virsh destroy vm8');
+    await host.run('virsh managedsave vm8; virsh start vm8; virsh destroy vm8');
+    assert.deepEqual(await addresses(), { vm8: '172.16.0.2' });
+
+    await define(host, 7, 'network', 'default');
+    await host.run('virsh dumpxml vm7 > vm7.xml; virsh undefine vm7; virsh undefine vm8');
+    await host.run('virsh create --paused vm7.xml; virsh destroy vm7');
     assert.deepEqual(await addresses(), {});
+    await define(host, 8, 'network', 'default');
   });
 
   it('as the manual says, libvirt may not run the script from /usr/local/bin or /usr/lib/ippool', async () => {

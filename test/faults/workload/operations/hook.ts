@@ -22,6 +22,7 @@ export const HOOK: readonly Operation[] = [
   api('POST /hook/offer', 1, (draw) => ({ body: hookBody({ host: draw.host() }, files(draw)) })),
   api('DELETE /hook/release', 3, (draw) => {
     const vm_id = draw.vm();
-    return { query: { host: draw.host(), vm_id, ip: draw.maybe(0.2, draw.ip()) }, onlyOf: vm_id };
+    const kind = draw.pick([{}, {}, { command: 'stop', saved: '' }, { pending: `${vm_id},.stop.pending` }]);
+    return { query: { host: draw.host(), vm_id, ip: draw.maybe(0.2, draw.ip()), ...kind }, onlyOf: vm_id };
   }),
 ];
