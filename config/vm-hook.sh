@@ -44,9 +44,9 @@ hypervisor=${IPPOOL_HYPERVISOR:-}
 read -r boot 2>/dev/null </proc/sys/kernel/random/boot_id || boot=''
 # The hardware's ID outlasts a new installation, and differs between clones.
 read -r machine 2>/dev/null </sys/class/dmi/id/product_uuid || read -r machine 2>/dev/null </etc/machine-id || machine=''
-domain_dir=${IPPOOL_DOMAIN_DIR:-/etc/libvirt/qemu}
 # The hook works inside its folder, so relative paths become absolute.
 case ${IPPOOL_CACERT:-} in '' | /*) cacert=${IPPOOL_CACERT:-} ;; *) cacert=$PWD/$IPPOOL_CACERT ;; esac
+case ${IPPOOL_DOMAIN_DIR:-} in '' | /*) domain_dir=${IPPOOL_DOMAIN_DIR:-/etc/libvirt/qemu} ;; *) domain_dir=$PWD/$IPPOOL_DOMAIN_DIR ;; esac
 case ${IPPOOL_RUN_DIR:-} in
   '' | /run/ippool-vm-hook) run_dir='' ;; # the former default, which older settings files spell out
   /*) run_dir=$IPPOOL_RUN_DIR ;;
@@ -307,7 +307,9 @@ is_running() {
 # Prints the UUID of each domain that libvirt defines. It fails if a file has vanished meanwhile, as when a domain is renamed.
 # A hook must not call virsh, which can deadlock.
 definitions() {
-  ! exists "$domain_dir"/*.xml || grep -h '<uuid>' "$domain_dir"/*.xml 2>/dev/null || [ $? -eq 1 ]
+  [ -r "$domain_dir" ] || [ ! -e "$domain_dir" ] || return
+  set -- "$domain_dir"/*.xml
+  [ "$1" = "$domain_dir/*.xml" ] || grep -h '<uuid>' "$@" 2>/dev/null || [ $? -eq 1 ]
 }
 
 # is_defined UUID: the first call reads the definitions. In doubt, a domain is defined, and a later call looks again.
@@ -341,7 +343,7 @@ catch_up() {
     vm=${state##*/}
     vm=${vm%,*}
     if is_defined "$vm" || is_running "$vm"; then continue; fi
-    leave_markers "$vm" stop.pending
+    leave_markers stop.pending ../*/"$vm",*,*.json # this call may use another URL than the starts
     forget_responses "$vm" stop.pending "$state"
   done
   [ "$defined" != unknown ] || remove "${1:-}"
@@ -450,7 +452,7 @@ finish() {
     :000:60 | :000:77) fail "cannot verify the certificate of $url: set IPPOOL_CACERT to a readable file with its CA certificate, and check its host names and expiry" ;;
     :000:*) fail "no response from $url" ;;
     :2??:*) not_from_ippool ;;
-    :40[45]:*) fail "$url has no routes for this hook: check IPPOOL_URL, and upgrade the service to ippool 2.0.0 or later before the hook" ;;
+    :40[45]:*) fail "$url has no routes for this hook: check IPPOOL_URL, and upgrade the service before the hook" ;;
     :*) fail "status $status from $url" ;;
   esac
 
@@ -496,7 +498,7 @@ send_pending() {
   send_batch || true
 }
 
-# The answer deletes the markers that are done. After a loss, ippool may have some kept for later.
+# The answer deletes the markers that are done. After a loss, ippool may defer some.
 send_batch() {
   verdict=ok
   [ -z "$batch" ] || send_release 2 --data-urlencode "pending=${batch#/}" 2>/dev/null
@@ -547,13 +549,14 @@ has_responses() {
   [ -n "$key" ] && exists ../*/"$key,${1:+$1,}"*.json
 }
 
-# leave_markers VM_ID SUFFIX: sets $markers, and $saved_names to the names of the VM's responses, with a slash before each.
+# leave_markers SUFFIX RESPONSE…: sets $markers, and $saved_names to the names of the responses, with a slash before each.
 leave_markers() {
-  markers='' saved_names=''
-  for file in "$1",*,*.json; do
+  markers='' saved_names='' ending=$1
+  shift
+  for file; do
     [ -e "$file" ] || continue
     [ ${#saved_names} -gt 4000 ] || saved_names=$saved_names/$file
-    if true 2>/dev/null >"./$file.$2"; then markers=$markers$lf$file.$2; fi
+    if true 2>/dev/null >"./$file.$ending"; then markers=$markers$lf$file.$ending; fi
   done
 }
 
@@ -561,7 +564,7 @@ leave_markers() {
 forget_responses() {
   ended=${3:-}
   if [ "${2:-}" = stop.pending ]; then
-    ended=$ended$lf$(grep -ls '"ippool/hook":' ../*/"$1",*.json) || true
+    ended=$ended$lf$(grep -ls '"ippool/hook":"allocated"' ../*/"$1",*.json) || true
   else
     for file in ../*/"$1",*.json; do ended=$ended$lf$file; done
   fi
@@ -579,7 +582,7 @@ release() {
   # The files go first, or a hook that is killed after the release would leave them to be offered.
   markers='' saved_names='' states=$running/$key,vm$lf$running/$key,domain
   if has_responses "$2"; then
-    leave_markers "$key" "$suffix"
+    leave_markers "$suffix" "$key",*,*.json
     forget_responses "$key" "$suffix" "$states"
   elif [ -z "$2" ] && is_running "$key"; then
     remove "$states"
@@ -612,22 +615,23 @@ release() {
   finish
 }
 
-# report_stop VM_ID, after open_vm: makes one short attempt, and never fails, because the VM keeps its addresses either way.
+# report_stop VM_ID [arrived], after open_vm: makes one short attempt, and never fails, because the VM keeps its addresses either way.
 report_stop() {
-  id=$1
+  id=$1 stop=,${2:-}.stop.pending
+  case $id in *[/,]*) return ;; esac # ippool refuses such an ID, and would take a part of it for another VM's
   set -- "$key",*,boot=*.json
   [ -e "$1" ] || set --
   ! is_running "$key" || remove "$running/$key,vm$lf$running/$key,domain"
   catch_up
 
-  send_release 2 --data-urlencode "pending=$id,.stop.pending" ${1:+--data-urlencode "saved=$(printf /%s "$@")"} 2>/dev/null
+  send_release 2 --data-urlencode "pending=$id$stop" ${1:+--data-urlencode "saved=$(printf /%s "$@")"} 2>/dev/null
   if [ -n "$is_released" ] && has_responses; then forget_responses "$key"; fi # the VM has migrated
   if [ "$verdict" = ok ]; then
     send_pending
     return 0
   fi
 
-  [ -z "$key" ] || true 2>/dev/null >"./$key,.stop.pending" || true
+  [ -z "$key" ] || true 2>/dev/null >"./$key$stop" || true
   warn "$url has not recorded that $id has stopped${reason:+ ($reason)}. Until this host's next call repeats that, another host may refuse to start it"
 }
 
@@ -758,25 +762,31 @@ start_domain() {
   start "$uuid" "$1" "$2" ${IPPOOL_MAC:-$macs}
 }
 
-# end_domain NAME REASON: libvirt names the reason since 10.5. A saved domain that is not defined gets no state, and so stays allocated.
+# end_domain NAME REASON: libvirt names the reason since 10.5. A domain without a state stays allocated until it has run again.
 end_domain() {
   read_domain "$1"
   open_vm "$uuid"
-  keeps=''
-  case $release_on:$2 in never:* | *:saved | *':from snapshot') keeps=true ;; esac
-  ! has_flag wake || keeps=true # it has failed to wake, and is still saved
-  if has_flag wake || has_flag live || has_flag cold; then remove "$flag.wake$lf$flag.live$lf$flag.cold"; fi
+  keeps='' is_lasting='' arrived=''
+  # A saved state outlasts the definition, unless it is that of `virsh managedsave`. A domain that has failed to wake is still saved.
+  if [ "$2" = saved ] || has_flag wake; then
+    keeps=true
+    [ -e "/var/lib/libvirt/qemu/save/$1.save" ] || is_lasting=true
+  fi
+  case $release_on:$2 in never:*) keeps=true is_lasting=true ;; *':from snapshot') keeps=true ;; esac
+  ! has_flag here || arrived=arrived
+  for each in wake live cold here; do ! has_flag $each || remove "$flag.$each"; done
 
-  if is_defined "$uuid"; then
+  if [ -z "$is_lasting" ] && is_defined "$uuid"; then
     [ -z "$key" ] || true 2>/dev/null >"$stopped/$key,domain" || true
     [ "$release_on" = stop ] || keeps=true
   elif [ -n "$key" ] && [ -e "$stopped/$key,domain" ]; then
     remove "$stopped/$key,domain"
   fi
-  if [ -n "$keeps" ]; then report_stop "$uuid"; else release "$uuid" '' stop; fi
+  if [ -n "$keeps" ]; then report_stop "$uuid" "$arrived"; else release "$uuid" '' stop; fi
 }
 
-# A start is several calls. Flags tell the later ones that the domain wakes from a saved state, migrates live, or has changed hosts cold.
+# A start is several calls. Flags tell the later ones that the domain wakes from a saved state, migrates live, has moved here while it was
+# stopped (cold), or runs here although ippool has not recorded that move.
 set_flag() {
   [ -n "$unusable" ] || true 2>/dev/null >"$flag.$1" || true
 }
@@ -802,7 +812,7 @@ libvirt() {
       ;;
     # Only now does a domain leave its former host, where it might still have run. libvirt kills the guest if this call fails.
     started)
-      ! has_flag cold || (start_domain "$1" false) || true
+      ! has_flag cold || (start_domain "$1" false) || set_flag here
       if has_flag wake || has_flag cold; then remove "$flag.wake$lf$flag.cold"; fi
       ;;
     release) end_domain "$1" "$3" ;;

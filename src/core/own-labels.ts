@@ -26,8 +26,11 @@ interface Marks {
   readonly addedByAgent: true;
   /** A CNI attachment made this allocation. An allocation without this mark is kept when its last attachment is removed. */
   readonly addedByCni: true;
-  /** A hook's start has chosen this address, so the hook may release it without a `destroy`. config/vm-hook.sh looks for its label. */
-  readonly addedByHook: true;
+  /**
+   * Set if a hook's start has chosen this address. The hook may release it without a `destroy` while it is `allocated`, which
+   * config/vm-hook.sh looks for too. It is `kept` once a user has asked for the address by name.
+   */
+  readonly byHook: 'allocated' | 'kept';
   /** The host's own token has reported that the VM has stopped, so the token of another host may start it. */
   readonly isStopped: true;
   /** The description of each CNI attachment that uses the address, by its key. */
@@ -159,7 +162,7 @@ const CODECS: Readonly<{ [Name in keyof Marks]: Codec<Marks[Name]> }> = {
   },
   instance: text('ippool/instance'),
   addedByAgent: flag('ippool/added-by', 'agent'),
-  addedByHook: flag('ippool/hook', 'allocated'),
+  byHook: single('ippool/hook', (value) => (value === 'allocated' ? value : 'kept')),
   isStopped: flag('ippool/stopped', 'true'),
   addedByCni: flag('ippool/cni', 'allocated'),
   attachments: {

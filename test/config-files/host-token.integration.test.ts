@@ -199,6 +199,16 @@ describe('vm-hook.sh with the token of a host', { skip: missingTools({ curl: 'cu
     assert.equal((await hook('hv1', 'start mail', { IPPOOL_TAKE_OVER: '1' })).code, 1);
   });
 
+  it('a start that is refused leaves a stopped VM with its host', async (t) => {
+    const { run, hook, start } = await makeSite(t);
+    const ip = await start('hv1', 'web');
+    await hook('hv1', 'stop web');
+    await run('network update storage --drain');
+
+    assert.equal((await hook('hv2', 'start web', { IPPOOL_VM_NETWORK: 'default,storage' })).code, 1);
+    assert.equal(JSON.parse(await run(`show ${ip} --json`)).host, 'hv1');
+  });
+
   it('a stopped VM stays out of the reach of a token for other networks', async (t) => {
     const { run, hook, addToken, start } = await makeSite(t);
     await addToken('hv3', 'allocator --own --network storage');

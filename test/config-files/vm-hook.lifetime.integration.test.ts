@@ -1,6 +1,6 @@
 // When the hook releases without a `destroy`. test/faults/guests mixes these steps, and test/libvirt/wrapper takes them with real daemons.
 import assert from 'node:assert/strict';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -72,9 +72,10 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
 
   it("a user who asks for the hook's address by name keeps it beyond the stop", async (t) => {
     const { service, start, stop, ips } = await makeSite(t);
-    await start();
+    const onStop = { IPPOOL_RELEASE: 'stop' };
+    await start(onStop);
     await service.client.allocations.create({ vm_id: UUID, network: 'default', ip: '10.0.2.2' });
-    await stop();
+    await stop('shutdown', onStop);
     assert.deepEqual(await ips(), ['10.0.2.2']);
   });
 
@@ -121,8 +122,25 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
     assert.deepEqual(await ips(), ['10.0.2.4']);
   });
 
-  it("a failure of libvirt's last call for a start never reaches libvirt", async (t) => {
-    const { service, start, stop, attempt, define, ips } = await makeSite(t);
+  it('a floating address does not let a guest wake with another fixed one', async (t) => {
+    const { service, start, stop, hook, attempt } = await makeSite(t);
+    await start();
+    await service.client.allocations.create({
+      vm_id: UUID,
+      network: 'default',
+      nic: 'vip',
+      ip: '10.0.2.6',
+      floating: true,
+    });
+    await stop('-');
+    await service.client.allocations.create({ vm_id: 'other', network: 'default', ip: '10.0.2.2' });
+
+    await hook('ledger restore begin -');
+    assert.match((await attempt('ledger prepare begin -')).stderr, /cannot wake/);
+  });
+
+  it("a failure of libvirt's last call for a start reaches neither libvirt nor the domain's record", async (t) => {
+    const { service, start, stop, attempt, define } = await makeSite(t);
     const hv2 = { IPPOOL_HYPERVISOR: 'hv2' };
     define();
     await start();
@@ -130,24 +148,56 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
 
     await attempt('ledger prepare begin -', hv2);
     service.isDown = true;
-    const { code, stderr } = await attempt('ledger started begin -', hv2);
+    assert.equal((await attempt('ledger started begin -', hv2)).code, 0);
     service.isDown = false;
-    assert.deepEqual([code, await ips()], [0, ['10.0.2.2']]);
-    assert.match(stderr, /status 403/);
+
+    await stop('saved', hv2);
+    const [{ ip, host }] = await Array.fromAsync(service.client.allocations.list());
+    assert.deepEqual([ip, host], ['10.0.2.2', 'hv2']);
   });
 
-  it('nothing is released while the definitions cannot be read, or if releases are off', async (t) => {
+  it('nothing is released while the definitions cannot be read', async (t) => {
+    const { folder, start, stop, hook, define, undefine, ips } = await makeSite(t);
+    define();
+    await start();
+    await stop('shutdown', { IPPOOL_DOMAIN_DIR: 'qemu' });
+    await hook('offer', { IPPOOL_DOMAIN_DIR: '/nowhere' });
+    symlinkSync('vanished', join(folder, 'qemu/a.xml'));
+    await hook('offer');
+    assert.deepEqual(await ips(), ['10.0.2.2']);
+
+    rmSync(join(folder, 'qemu/a.xml'));
+    undefine();
+    await hook('offer');
+    assert.deepEqual(await ips(), []);
+  });
+
+  it('a domain that stops while releases are off keeps its address', async (t) => {
     const { start, stop, hook, define, undefine, ips } = await makeSite(t);
     define();
     await start();
-    await stop();
-    await hook('offer', { IPPOOL_DOMAIN_DIR: '/nowhere' });
+    await stop('shutdown', { IPPOOL_RELEASE: 'never' });
     undefine();
-    await hook('offer', { IPPOOL_RELEASE: 'never' });
+    await hook('offer');
     assert.deepEqual(await ips(), ['10.0.2.2']);
+  });
 
+  it('an undefined domain is released although a call with another URL has noticed it', async (t) => {
+    const { service, start, stop, hook, attempt, define, undefine, ips } = await makeSite(t);
+    define();
+    await start();
+    await stop();
+    undefine();
+    await attempt('offer', { IPPOOL_URL: service.url.replace('127.0.0.1', 'localhost') });
     await hook('offer');
     assert.deepEqual(await ips(), []);
+  });
+
+  it('the stop of an ID with a slash stops no other VM', async (t) => {
+    const { hook, attempt } = await makeSite(t);
+    await hook('start 100');
+    await hook('stop pool/100');
+    assert.equal((await attempt('start 100', { IPPOOL_HYPERVISOR: 'hv2' })).code, 1);
   });
 
   it("a clone of a host's disk releases none of the original's guests", async (t) => {
@@ -187,8 +237,9 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
       .find((name) => name.startsWith('.vms,'))
       .split(',');
     const fixture = new URL('../compatibility/hook/fixture-v3.0.0-states/', import.meta.url);
-    for (const name of readdirSync(states))
+    for (const name of readdirSync(states)) {
       if (name.startsWith('.vms,')) rmSync(join(states, name), { recursive: true });
+    }
     for (const name of readdirSync(fixture)) {
       cpSync(new URL(name, fixture), join(states, name.replace('MACHINE', machine)), { recursive: true });
     }

@@ -75,6 +75,14 @@ describe('two libvirt hosts with the generic hook', { skip: missingHypervisor() 
     assert.deepEqual(await site.addressesOf(3), []);
   });
 
+  it('undefining a domain together with its managed save releases its address', async () => {
+    const { hv1 } = site;
+    await hv1.define(domainOf(4));
+    await hv1.run('virsh start --paused vm4; virsh managedsave vm4; virsh undefine --managed-save vm4');
+    await offer(hv1);
+    assert.deepEqual(await site.addressesOf(4), []);
+  });
+
   it('a transient domain gets its address back when it is restored, and releases it when it stops', async () => {
     const { hv2 } = site;
     await hv2.run('virsh undefine vm2; virsh save vm2 /var/tmp/vm2.save; virsh restore /var/tmp/vm2.save');

@@ -52,10 +52,10 @@ function withHookMarks(part: RequestPart): RequestPart {
   let marks: MarksChange;
   if (!stored) {
     if (!isOfHook) return part;
-    marks = { addedByHook: true };
+    marks = { byHook: 'allocated' };
   } else if (start === undefined) {
-    if (!markOf(stored.meta, 'addedByHook')) return part;
-    marks = { addedByHook: null };
+    if (!markOf(stored.meta, 'byHook')) return part;
+    marks = { byHook: 'kept' };
   } else {
     if (!markOf(stored.meta, 'isStopped') || hostChange(stored, report).host === undefined) return part;
     marks = { isStopped: null };

@@ -12,7 +12,7 @@ import { markOf } from '../own-labels.ts';
 import { decideUpdateNetwork } from '../pool/decide/network.ts';
 import type { Network } from '../pool/network/network.ts';
 import { cannotWakeError, withFormerAddresses } from './saved-guests.ts';
-import { takeStoppedVm } from './stopped-vms.ts';
+import { returnStoppedVm, takeStoppedVm } from './stopped-vms.ts';
 
 /** The maximum length of a label's value. */
 const MAX_MARK_LENGTH = 255;
@@ -41,8 +41,13 @@ export class HookAllocations {
       if (!isOwnStart || !(error instanceof PoolError) || error.code !== 'host_mismatch') throw error;
 
       const networks = requests.flatMap((request) => this.#allocations.destinationsOf(scope, request));
-      if (!(await takeStoppedVm(this.#core, scope, owner.vm_id, report, networks))) throw error;
-      return this.#allocate(scope, requests);
+      const taken = await takeStoppedVm(this.#core, scope, owner.vm_id, report, networks);
+      if (taken.length === 0) throw error;
+
+      return this.#allocate(scope, requests).catch(async (failure: unknown) => {
+        await returnStoppedVm(this.#core, scope, taken);
+        throw failure;
+      });
     }
   }
 

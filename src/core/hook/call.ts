@@ -54,7 +54,7 @@ export interface HookOrders {
   readonly isOffered?: boolean;
   readonly saves?: readonly FileToSave[];
   readonly deletes?: readonly string[];
-  /** The VMs that are recorded for another host. The hook deletes their files, unless they run on its own. */
+  /** The VMs that are recorded for another host. The hook deletes their files, unless they run on this host. */
   readonly elsewhere?: readonly string[];
   readonly note?: string | undefined;
   readonly warnings?: readonly string[];

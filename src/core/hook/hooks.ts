@@ -109,7 +109,7 @@ export class Hooks {
     ];
     const isOffered = call.files !== 'none' && (answer !== undefined || doubtful.length === 0);
     if (!isOffered && !refusal) warnings.push(NOT_OFFERED);
-    const isArriving = results.some(({ allocation }) => allocation.attributes.migrating_to === call.host);
+    const isArriving = call.isDomain && results.some(({ allocation }) => allocation.attributes.host !== call.host);
     return { ...folder.changes, isOffered, isArriving, note: hearing.note(), warnings, refusal, results };
   }
 

@@ -30,7 +30,7 @@ export function recordsInAnyVrf(
 
 /** Whether the hook has chosen an address, and no user has declared it since. */
 export function isHooksOwn({ allocation: { attributes } }: LocatedAllocation): boolean {
-  return markOf(attributes.meta, 'addedByHook') === true && declaredPosition(attributes) === undefined;
+  return markOf(attributes.meta, 'byHook') === 'allocated' && declaredPosition(attributes) === undefined;
 }
 
 /** Whether a fixed address is recorded for another host. */

@@ -68,7 +68,10 @@ export class HookReleases {
 
     const { vmId, ip, only = () => true } = release;
     if (this.#isFormerRun(scope, release)) {
-      if (saved === undefined) return { isDeferred: true, failure: unknownOriginText(vmId) };
+      if (saved === undefined) {
+        const orders = await this.#stop(scope, release);
+        return orders.isReleased ? orders : { isDeferred: true, failure: unknownOriginText(vmId) };
+      }
       await this.#markFormerRun(scope, release, saved);
     }
 
@@ -98,6 +101,7 @@ export class HookReleases {
         const only = (located: LocatedAllocation) => addresses.some((address) => isSaved(address, located));
         orders = await this.release(scope, { ...caller, ...vm, saved, isStop, only });
       }
+      if (saved.includes(`${vm.vmId},arrived`)) await this.#arrive(scope, vm);
       if (isStop && addresses.length < judged.length) orders = await this.#reportStop(scope, vm, caller.saved);
       if (!orders.isDeferred) deletes.push(...judged);
     }
@@ -139,6 +143,14 @@ export class HookReleases {
     return ordersAfter(this.#vms.release(scope, release), { isReleased: true });
   }
 
+  /** Completes the move of a domain that has run on this host. Otherwise its stop would count as a failed migration. */
+  #arrive(scope: Scope, vm: HostedVm): Promise<void> {
+    const change = { host: vm.host, migrating_to: null };
+    return this.#change(scope, vm, ({ network, allocation }, origin) =>
+      allocation.attributes.migrating_to === vm.host ? decideUpdate(network, allocation, change, origin) : [],
+    );
+  }
+
   #canJudge(scope: Scope, address: SavedAddress | undefined): boolean {
     if (!address || (scope.networks ?? scope.tenant) === undefined) return true;
     return this.#core.visibility.containing(scope, address.ip).some(({ vrf }) => shortVrf(vrf) === address.vrf);
@@ -148,7 +160,7 @@ export class HookReleases {
   #isFormerRun(scope: Scope, vm: HostedVm): boolean {
     const fixed = this.#fixedOn(scope, vm);
     const isUnmarked = ({ allocation: { attributes } }: LocatedAllocation) =>
-      (markOf(attributes.meta, 'addedByHook') ?? declaredPosition(attributes)) === undefined;
+      (markOf(attributes.meta, 'byHook') ?? declaredPosition(attributes)) === undefined;
     return fixed.length > 0 && fixed.every(isUnmarked);
   }
 
@@ -159,7 +171,7 @@ export class HookReleases {
     const addresses = own.flatMap((name) => parseFileName(name) ?? []).filter(({ boot, isCopy }) => boot && !isCopy);
     if (!this.#fixedOn(scope, vm).some((record) => addresses.some((address) => isSaved(address, record)))) return;
 
-    const change = { meta: { marks: { addedByHook: true as const } } };
+    const change = { meta: { marks: { byHook: 'allocated' as const } } };
     await this.#change(scope, vm, ({ network, allocation }, origin) =>
       decideUpdate(network, allocation, change, origin),
     );

@@ -11,7 +11,7 @@ import type { IpReleased } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 import { isPoolEvent } from '../pool/reducer.ts';
 
-/** Makes the requests of a VM without addresses demand those that it has released last. */
+/** Makes the requests of a VM without fixed addresses demand those that it has released last. */
 export async function withFormerAddresses(
   core: Core,
   scope: Scope,
@@ -20,7 +20,8 @@ export async function withFormerAddresses(
 ): Promise<readonly RequestedAllocation[]> {
   const vm_id = requests[0]?.owner.vm_id ?? '';
   await core.transactions.latest(scope);
-  if (addressesWithId(core, scope, vm_id, core.now()).length > 0) return requests;
+  const present = addressesWithId(core, scope, vm_id, core.now());
+  if (present.some(({ allocation }) => !allocation.attributes.floating)) return requests;
 
   const released: IpReleased[] = [];
   for await (const { event } of core.history.search({ types: ['ip_released'], vm_id })) {

@@ -8,10 +8,12 @@ import { markOf } from '../own-labels.ts';
 import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts';
 import { hostChange, isOnHost, type VmHostReport } from '../pool/decide/host.ts';
 import { decideUpdate } from '../pool/decide/update.ts';
+import type { Origin } from '../pool/events/events.ts';
 import type { Network } from '../pool/network/network.ts';
 
 /**
- * Gives a VM to the host that starts it, if the VM has no host, or its host has reported its stop. Returns whether it has moved.
+ * Gives a VM to the host that starts it, if the VM has no host, or its host has reported its stop. Returns its addresses as they were,
+ * or none if it has not moved.
  *
  * @param networks those of the start, which tell the VM from its namesakes in other VRFs and tenants
  */
@@ -21,7 +23,7 @@ export function takeStoppedVm(
   vmId: string,
   report: VmHostReport,
   networks: readonly Network[],
-): Promise<boolean> {
+): Promise<LocatedAllocation[]> {
   const { realms, transactions, now } = core;
   const anyHost = { ...scope, host: undefined };
   const affected = () => {
@@ -34,13 +36,33 @@ export function takeStoppedVm(
 
   return transactions.commit(anyHost, affected, (origin, _earmark, { found }) => {
     const fixed = found.filter(({ allocation }) => !allocation.attributes.floating);
-    if (!fixed.every(isIdle)) return { events: [], result: false };
+    if (!fixed.every(isIdle)) return { events: [], result: [] };
 
     const events = fixed.flatMap(({ network, allocation }) =>
       decideUpdate(network, allocation, hostChange(allocation.attributes, report), origin),
     );
-    return { events, result: events.length > 0 };
+    return { events, result: fixed };
   });
+}
+
+/** Undoes {@link takeStoppedVm} after a start has failed, unless another start has succeeded. */
+export function returnStoppedVm(core: Core, scope: Scope, before: readonly LocatedAllocation[]): Promise<void> {
+  const decide = (origin: Origin) => {
+    const events = before.flatMap(({ network, allocation: former }) => {
+      const current = core.pool.find(network.id) === network ? network.byOwner(former) : undefined;
+      if (!current || !isOnHost(current.attributes, scope.host ?? '')) return [];
+      const { host = null } = former.attributes;
+      const hasStarted =
+        host === null ? current.attributes.running_since !== undefined : !markOf(current.attributes.meta, 'isStopped');
+      return hasStarted ? [] : decideUpdate(network, current, { host, migrating_to: null }, origin);
+    });
+    return { events, result: undefined };
+  };
+  return core.transactions.commit(
+    { ...scope, host: undefined, sender: undefined },
+    () => affectedByAll(before),
+    decide,
+  );
 }
 
 /** An address is not idle if an agent or a runtime answers for it, or a third host is starting its VM. */

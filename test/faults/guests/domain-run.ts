@@ -32,7 +32,7 @@ export const DOMAIN_CASES = [
   'wake',
   'wake on another host',
   'rename',
-  'undefine while it runs',
+  'undefine while it runs or is saved',
   'undefine',
   'undefine a copy on another host',
   'give its name to another domain',
@@ -77,8 +77,9 @@ export class DomainRun {
 
   #step(): Promise<void> {
     const domains = this.#domains;
-    if (domains.length === 0 || this.#random.below(2 * MAX_DOMAINS) < MAX_DOMAINS - domains.length)
+    if (domains.length === 0 || this.#random.below(2 * MAX_DOMAINS) < MAX_DOMAINS - domains.length) {
       return this.#create();
+    }
 
     const domain = this.#random.pick(domains);
     const { isRunning, isSaved, definedOn, host } = domain;
@@ -93,7 +94,7 @@ export class DomainRun {
       [1, isSaved, () => this.#failToWake(domain)],
       [4, isSaved, () => this.#wake(domain, isDefined || this.#isOneIn(2) ? host : other)],
       [2, isOff && definedOn.size === 1, () => this.#rename(domain)],
-      [2, isDefined && !isSaved, () => this.#undefine(domain)],
+      [2, isDefined, () => this.#undefine(domain)],
       [3, definedOn.has(other), () => this.#undefineCopy(domain, other)],
       [3, isRunning, () => this.#migrate(domain, other)],
       [1, isRunning, () => this.#failToMigrate(domain, other)],
@@ -252,10 +253,11 @@ export class DomainRun {
   }
 
   async #undefine(domain: Domain): Promise<void> {
-    const { host, name, isRunning } = domain;
-    this.#begin(isRunning ? 'undefine while it runs' : 'undefine', domain);
+    const { host, name } = domain;
+    const isOff = !domain.isRunning && !domain.isSaved;
+    this.#begin(isOff ? 'undefine' : 'undefine while it runs or is saved', domain);
     this.#removeDefinition(domain, host);
-    if (isRunning) return this.#callAgain(host);
+    if (!isOff) return this.#callAgain(host);
 
     const isReplaced = domain.definedOn.size === 0 && this.#isOneIn(2);
     if (isReplaced) this.#count('give its name to another domain');
@@ -281,6 +283,12 @@ export class DomainRun {
     const isUnheard = this.#isOneIn(3);
     this.#begin(isUnheard ? 'migrate while the source cannot report' : 'migrate', domain);
     await this.#beginMigration(domain, target);
+    if (this.#isOneIn(3)) {
+      await this.#failToStart(
+        domain,
+        HOSTS.find((host) => host !== source && host !== target),
+      );
+    }
 
     if (!this.#isOneIn(3)) this.#define(domain, target);
     if (this.#isOneIn(2)) this.#removeDefinition(domain, source);

@@ -34,7 +34,7 @@ export interface AttachmentReference {
  */
 export const DETACHED: MarksChange = {
   addedByCni: null,
-  addedByHook: null,
+  byHook: null,
   isStopped: null,
   attachments: null,
   attachedGuest: null,

@@ -18,6 +18,8 @@ export interface VmHostReport {
   readonly host: string;
   /** True when a migration to this host begins, false when it has ended there, and undefined for an ordinary start. */
   readonly migrating?: boolean | undefined;
+  /** Whether the migration is only a start that may still fail. It must not replace the target of a live migration. */
+  readonly isTentative?: boolean | undefined;
 }
 
 /** Whether an allocation is for a VM that runs on a host, or migrates to it. */
@@ -46,7 +48,9 @@ export function standsForHost(name: string, vm_id: string, attributes: Attribute
 export function hostChange({ host, migrating_to }: Attributes, report: VmHostReport | undefined): AttributesSpec {
   if (!report) return {};
   if (report.migrating !== false && migrating_to === report.host) return {}; // the VM starts on the target, but still runs on the source
-  if (report.migrating && host !== undefined && host !== report.host) return { migrating_to: report.host };
+  if (report.migrating && host !== undefined && host !== report.host) {
+    return report.isTentative && migrating_to !== undefined ? {} : { migrating_to: report.host };
+  }
   return { host: report.host, migrating_to: null };
 }
 

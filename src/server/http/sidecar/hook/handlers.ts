@@ -1,6 +1,7 @@
 import type { Context } from 'koa';
 import type { HOOK_OPERATIONS } from '../../../../api/operations/hook.ts';
 import { vmIdField } from '../../../../api/validation/fields.ts';
+import { PoolError } from '../../../../base/errors.ts';
 import { KeyedQueues } from '../../../../base/timing/keyed-queues.ts';
 import { foldVm } from '../../../../base/uuid.ts';
 import { parseAddress } from '../../../../base/net/address.ts';
@@ -8,7 +9,7 @@ import { invalidAddressError } from '../../../../core/allocations/allocations.ts
 import type { Scope } from '../../../../core/engine/scope/scope.ts';
 import { PENDING, vmOfFile } from '../../../../core/hook/file-name.ts';
 import type { HookAllocations } from '../../../../core/hook/allocations.ts';
-import type { HookCall } from '../../../../core/hook/call.ts';
+import type { HookCall, HookOrders } from '../../../../core/hook/call.ts';
 import type { HookCallers } from '../../../../core/hook/callers.ts';
 import type { Hooks } from '../../../../core/hook/hooks.ts';
 import { hookRefusalOf } from '../../../../core/hook/messages.ts';
@@ -105,8 +106,15 @@ export function hookHandlers(services: Services, log: HttpLog): Handlers<typeof 
       }
 
       const byVm = Map.groupBy(namesIn(pending, PENDING), vmOfFile);
+      // The markers of a VM that fails stay, and hold up no others.
+      const onError = (error: unknown): HookOrders => {
+        if (byVm.size === 1 || !(error instanceof PoolError)) throw error;
+        return { isDeferred: true };
+      };
       const all = await Promise.all(
-        [...byVm].map(([id, markers]) => inTurn(scope, id, () => hookReleases.releasePending(scope, caller, markers))),
+        [...byVm].map(([id, markers]) =>
+          inTurn(scope, id, () => hookReleases.releasePending(scope, caller, markers)).catch(onError),
+        ),
       );
       const deletes = all.flatMap((orders) => orders.deletes ?? []);
       respondOrders(ctx, view, { ...all[0], deletes, isDeferred: all.some(({ isDeferred }) => isDeferred) });

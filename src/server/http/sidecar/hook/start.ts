@@ -30,8 +30,9 @@ export function vmStartOf(form: URLSearchParams, { host, isDomain }: HookCall): 
   const vm_id = vmIdField('VM_ID', form.get('vm_id') ?? '');
   const migrating = choiceOf(form, 'migrating', ['', 'true', 'false']);
   const hostname = nearestHostname(form.get('hostname') ?? '');
+  const vm = { vm_id, host, hostname, ...(migrating && { migrating: migrating === 'true' }) };
   // A domain stays with its former host until libvirt has really started it, as in a migration.
-  const vm = { vm_id, host, hostname, ...((migrating || isDomain) && { migrating: migrating !== 'false' }) };
+  const arrival = isDomain && !migrating && { report: { host, migrating: true, isTentative: true } };
   const terms = { start: 'marked', isOfHook: true, takesOver: form.get('take_over') === 'true' || undefined } as const;
 
   const macs = form.getAll('mac');
@@ -50,7 +51,7 @@ export function vmStartOf(form: URLSearchParams, { host, isDomain }: HookCall): 
       const request = requestOf({ ...item, network }, variable);
       // Nobody would renew a lease, so a new address does not get that of its pool.
       const attributes = { ...request.attributes, expires_at: null, ttl: null };
-      return { ...request, ...terms, attributes, otherNetworks };
+      return { ...request, ...terms, ...arrival, attributes, otherNetworks };
     });
   });
 
