@@ -43,7 +43,7 @@ interface Removal extends VmReference {
   /** Release nothing if the VM runs on another host. */
   readonly host?: string | undefined;
   /**
-   * The caller's instance, such as a Terraform resource. If set, the VM is kept in every realm where another instance has declared it last.
+   * The caller's instance, such as a Terraform resource. If set, the VM is kept in every realm where it is not that instance's.
    */
   readonly instance?: string | undefined;
   /** Confirms that the allocations in several realms, or on several hosts, belong to one VM. */
@@ -155,13 +155,13 @@ export class VmChanges {
   }
 
   /**
-   * Releases all allocations of a VM, or none. Returns the VM as it was, without the allocations that stay for another instance.
+   * Releases all allocations of a VM, or none. Returns the VM as it was, without the allocations that are not the named instance's.
    *
    * @throws PoolError `allocation_not_found`, `host_mismatch`, `ambiguous_vrf`
    */
   async remove(scope: Scope, removal: Removal, options: ChangeOptions = {}): Promise<Vm> {
     const { finder, realms, transactions } = this.#options;
-    const { vmId } = removal;
+    const { vmId, instance } = removal;
     const affected = () => {
       const all = finder.visible(scope, removal);
       return { ...affectedOf(vmId, all, []), all };
@@ -169,8 +169,10 @@ export class VmChanges {
 
     const decide = (origin: Origin, _earmark: Earmark, { all }: ReturnType<typeof affected>) => {
       if (all.length === 0) throw vmNotFoundError(vmId);
-      const kept = realms.of(all.filter((located) => isOfOtherInstance(located, removal.instance)));
-      const named = all.filter(({ network }) => !kept.includes(realms.keyOf(network)));
+      const ofRealms = Map.groupBy(all, ({ network }) => realms.keyOf(network));
+      const named = [...ofRealms.values()]
+        .filter((some) => instance === undefined || isOfInstance(some, instance))
+        .flat();
       if (!removal.allVrfs && realms.of(named).length > 1) {
         throw severalRealmsError(vmId, named, 'set all_vrfs to release all of them');
       }
@@ -356,8 +358,10 @@ function withoutNamesakes(vms: readonly OneVm[], host: string): LocatedAllocatio
   return (vms.some(isHere) ? vms.filter((vm) => isHere(vm) || !placeOfVm(vm)) : vms).flat();
 }
 
-function isOfOtherInstance({ allocation }: LocatedAllocation, instance: string | undefined): boolean {
-  return instance !== undefined && (instanceOf(allocation.attributes) ?? instance) !== instance;
+/** Whether an instance has declared some of a VM's allocations, and no other instance has declared any. */
+function isOfInstance(all: readonly LocatedAllocation[], instance: string): boolean {
+  const instances = new Set(all.flatMap(({ allocation }) => instanceOf(allocation.attributes) ?? []));
+  return instances.size === 1 && instances.has(instance);
 }
 
 function isDeclared({ allocation }: LocatedAllocation): boolean {

@@ -30,7 +30,7 @@ import { inheritanceOf } from './predecessors.ts';
 import { isPrimarySlot, losesPrimary } from './primary.ts';
 import type { GivenUpAddress, Replaced, ReplacementAddress } from './replacer.ts';
 import { claimIn, type Slot } from './slots.ts';
-import type { Vm } from './vm.ts';
+import { addressesOfVm, instanceAmong, type Vm } from './vm.ts';
 import type { Core } from '../../../core/engine/core.ts';
 import type { Scope } from '../../../core/engine/scope/scope.ts';
 
@@ -267,7 +267,9 @@ export class DeclarationDraft {
   }
 
   #metaOf(current: Attributes | undefined, position: number): MetadataChange {
-    const { marksOf, instance } = this.#options.declaration;
+    const { declaration, before } = this.#options;
+    // A new address joins the VM's instance, which could otherwise not remove a VM whose addresses have all been exchanged.
+    const { marksOf, instance = instanceAmong(addressesOfVm(before)) } = declaration;
     // Clear `addedByCni` for a declared address, so that it outlives its CNI attachments even if one of them has allocated it.
     return { marks: { ...(marksOf?.(current) ?? { addedByCni: null }), instance, position } };
   }

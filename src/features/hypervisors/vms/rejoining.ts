@@ -1,10 +1,10 @@
 // A former address may be restored to a VM that still has others. The VM may have changed meanwhile, so the two are fitted together here.
-import { declaredPosition, instanceOf } from '../../../core/pool/allocation/declaration.ts';
+import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
 import { latestStartOf } from '../../../core/pool/allocation/epoch.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import type { AttributesSpec } from '../../../core/pool/decide/update.ts';
 import type { IpReleased } from '../../../core/pool/events/events.ts';
-import { addressesOfVm, highestEpochOf, type Vm } from './vm.ts';
+import { addressesOfVm, highestEpochOf, instanceAmong, type Vm } from './vm.ts';
 
 /**
  * Follows a declared NIC that has since got another name or another MAC, and a lease that has since been renewed. The address would have
@@ -76,13 +76,12 @@ export function positionChangeOf(
 /** Returns what a restored address takes from its VM: the host, the link, the instance, and the choice of the primary NIC. */
 export function changeForVm({ host, migratingTo, linkedUuid, nics }: Vm, { nic }: IpReleased): AttributesSpec {
   const all = addressesOfVm({ nics });
-  const instance = all.map(({ allocation }) => instanceOf(allocation.attributes)).find(Boolean);
   const hasOtherPrimary = all.some(({ allocation }) => allocation.nic !== nic && allocation.attributes.meta?.primary);
   return {
     host,
     migrating_to: migratingTo,
     epoch: latestStartOf(highestEpochOf(all)),
     linked_uuid: linkedUuid,
-    meta: { marks: { instance }, ...(hasOtherPrimary && { primary: false }) },
+    meta: { marks: { instance: instanceAmong(all) }, ...(hasOtherPrimary && { primary: false }) },
   };
 }

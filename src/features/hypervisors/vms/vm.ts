@@ -15,7 +15,7 @@ import { PoolError } from '../../../base/errors.ts';
 import { findTwin } from '../../../core/renumbering/addresses.ts';
 import type { RenumberingTable } from '../../../core/renumbering/table.ts';
 import type { AddressSpace } from '../../../core/pool/address-space.ts';
-import { declaredPosition } from '../../../core/pool/allocation/declaration.ts';
+import { declaredPosition, instanceOf } from '../../../core/pool/allocation/declaration.ts';
 import { guestIdOf, isOfGuest } from '../../../core/pool/owner/link.ts';
 import { byPosition } from '../../../core/pool/tree/network-order.ts';
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
@@ -202,6 +202,11 @@ export class VmFinder {
 
 export function addressesOfVm({ nics }: Pick<Vm, 'nics'>): VmAddress[] {
   return joined(nics.map(({ addresses }) => addresses));
+}
+
+/** Returns the instance that has declared a VM last, if any of its allocations is left. */
+export function instanceAmong(all: readonly LocatedAllocation[]): string | undefined {
+  return all.map(({ allocation }) => instanceOf(allocation.attributes)).find(Boolean);
 }
 
 /** Derives the host name, the host, and the migration target of a VM from its allocations. */

@@ -26,8 +26,8 @@ import { VmViews } from '../views/vm-view.ts';
 import { addWarnings } from '../warning.ts';
 
 const FAMILIES = { '4': 4, '6': 6 } as const;
-const TAKEN_OVER =
-  'Nothing was released, because another instance has taken over this VM. To release it anyway, leave out instance';
+const OTHER_INSTANCE =
+  'Nothing was released, because this VM does not belong to that instance. To release it anyway, leave out instance';
 
 const addressesOf = (vm: Vm | undefined) => (vm ? addressesOfVm(vm) : []);
 
@@ -182,7 +182,7 @@ export function vmHandlers(
     ) => {
       const removal = { vmId: params.vm_id, vrf, allVrfs: all_vrfs, host, instance };
       const vm = await vmChanges.remove(scopeOf(ctx), removal, { dryRun: dry_run });
-      if (vm.nics.length === 0) addWarnings(ctx, TAKEN_OVER);
+      if (vm.nics.length === 0) addWarnings(ctx, OTHER_INSTANCE);
       respondJson(ctx, 200, { ...view.vm(vm), dry_run } satisfies DeletedVm);
     },
   };

@@ -460,18 +460,42 @@ describe('DELETE /vms/{vm_id}', () => {
     const { position } = feed;
     const { status, body, headers } = await remove('/vms/a?instance=old');
     assert.deepEqual([status, body.nics, feed.position], [200, [], position]);
-    assert.match(String(headers.warning), /Nothing was released.*another instance/);
+    assert.match(String(headers.warning), /Nothing was released.*leave out instance/);
     assertError(await remove('/vms/a?instance='), 400, 'invalid_request', 'instance');
     assert.deepEqual(ipsOf((await remove('/vms/a?instance=new')).body), { eth0: ['10.1.0.2'], extra: ['10.2.0.2'] });
     assert.deepEqual(await ips(''), []);
   });
 
-  it('DELETE of a VM skips the check for a stale instance ID, and releases all addresses, if the VM or the request has no instance ID', async () => {
+  it('DELETE without an instance ID releases the addresses of any instance', async () => {
     const { declare, remove, ips } = await startVmSite();
     await declare('a?instance=one', [nic('eth0')]);
-    await declare('b', [nic('eth0')]);
     await remove('/vms/a');
-    await remove('/vms/b?instance=one');
+    assert.deepEqual(await ips(''), []);
+  });
+
+  it('DELETE of an instance that is gone releases nothing of a new VM with the same ID', async () => {
+    const { declare, give, remove, ips } = await startVmSite();
+    for (const id of ['100', '101']) {
+      await declare(`${id}?instance=one`, [nic('eth0')]);
+      await remove(`/vms/${id}`);
+    }
+    await give({ network: 'wan', vm_id: '100', ip: '10.2.0.7' });
+    await declare('101', [nic('eth0', { ...WAN, ips: ['10.2.0.8'] })]);
+
+    for (const id of ['100', '101']) {
+      const { status, body, headers } = await remove(`/vms/${id}?instance=one`);
+      assert.deepEqual([status, body.nics], [200, []]);
+      assert.match(String(headers.warning), /Nothing was released.*leave out instance/);
+    }
+    assert.deepEqual(await ips(''), ['10.2.0.7', '10.2.0.8']);
+  });
+
+  it('an instance can delete its VM after a declaration without an instance ID has exchanged all addresses', async () => {
+    const { declare, remove, ips } = await startVmSite();
+    await declare('a?instance=one', [nic('eth0')]);
+    await declare('a', [nic('eth0', WAN)]);
+    assert.deepEqual(await ips(''), ['10.2.0.2']);
+    await remove('/vms/a?instance=one');
     assert.deepEqual(await ips(''), []);
   });
 
@@ -498,7 +522,8 @@ describe('DELETE /vms/{vm_id}', () => {
     await give({ ...floating, vm_id: 'a' });
     await declare('a?instance=3', [nic('ha', WAN)]);
     await post('/allocations', { ...floating, vm_id: 'b' });
-    assert.deepEqual(ipsOf((await remove('/vms/b?instance=4')).body), { ha: ['10.2.0.9'] });
+    await declare('b?instance=4', [nic('eth0', { ips: ['10.1.0.9'] })]);
+    assert.deepEqual(ipsOf((await remove('/vms/b?instance=4')).body), { eth0: ['10.1.0.9'], ha: ['10.2.0.9'] });
   });
 });
 
