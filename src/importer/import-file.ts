@@ -32,6 +32,9 @@ import { joinRvTools } from './rows/rvtools.ts';
 import { type ReadOptions, rowsOfTables } from './rows/table-rows.ts';
 import { chosenSheets, type FileContent, tablesOf } from './rows/tables.ts';
 
+/** Matches the beginning of a DNS zone: after any comments, a directive or a record. Its tabs would pass for the separators of a table. */
+const ZONE = /^(?:[ \t]*(?:;.*)?\n)*(?:\$(?:TTL|ORIGIN)|\S*[ \t]+(?:\d\w*[ \t]+)?IN[ \t]+[A-Z]+)[ \t]/;
+
 /** An export of ippool, which is restored unchanged. */
 export interface ExportFile {
   /** Starts at the first record for each call. */
@@ -73,7 +76,7 @@ async function readContent(found: FileContent, options: ReadOptions): Promise<Ex
 }
 
 /** @throws PoolError for a text that cannot be imported, or to which a choice does not apply */
-function checkText(format: TextFormat, text: string, { file, choices }: ReadOptions): void {
+function checkText(format: TextFormat, text: string, { file, purpose, choices }: ReadOptions): void {
   if (choices.sheets.length > 0) throw choiceError('sheet', `needs a workbook, which ${file} is not`);
   if (!/\S/.test(text)) throw fileError(file, 'is empty');
   if (format.endsWith('-leases') || (format === 'dhcpd' && /^(?:lease|ia-\w\w) .*\{/m.test(text))) {
@@ -82,6 +85,8 @@ function checkText(format: TextFormat, text: string, { file, choices }: ReadOpti
   if (format !== 'table' && choices.vrfs.size > 0) {
     throw choiceError('rename-vrf', `needs a table, which ${file} is not`);
   }
+
+  if (purpose === 'import' && ZONE.test(text.slice(0, 10_000))) throw fileError(file, `is a DNS zone: ${CSV_REMEDY}`);
 
   // BIND's configuration has the syntax of dhcpd's.
   if (format === 'dhcpd' && !/(?:^|[;{}])[ \t]*(?:host|subnet6?)\s/im.test(text)) {

@@ -164,6 +164,10 @@ describe('a file that ippool does not read', () => {
     const site = await startSite(t);
     for (const [content, message, exitCode = 1] of [
       [fixture('11-zone.txt'), CSV],
+      [fixture('11-zone.txt').toString().replaceAll(' ', '\t'), CSV],
+      ['$ORIGIN lab.example.\nfir\tA\t10.6.0.5\t; the first\noak\t\tAAAA\tfd06::6', CSV],
+      ['; <<>> DiG <<>> axfr lab\nfir.lab.\t3600\tIN\tA\t10.6.0.5\noak.lab.\t3600\tIN\tA\t10.6.0.6', CSV],
+      [';\n$TTL\t1h\nfir\tIN\tA\t10.6.0.5\nvm\tIN\tCNAME\tfir', CSV],
       ['fir A 10.6.0.5\noak A 10.6.0.6', CSV],
       ['zone "lab" {\n type master; forwarders { 10.6.0.9; };\n};', CSV],
       ['network:\n  ethernets:\n    eth0:\n      addresses: [10.6.0.5/24]', CSV],
