@@ -26,7 +26,10 @@ const InUseRow = Type.Object({
   vrf: BulkItem.properties.vrf,
   reason: ReservationRequest.properties.reason,
   may_fill: Type.Optional(
-    Type.Boolean({ description: 'true or false; true accepts a range that leaves its network no address for a VM' }),
+    Type.Boolean({
+      description:
+        'true or false; true accepts a range that leaves its network no address for a VM, and false also refuses one that leaves almost none',
+    }),
   ),
 });
 export type InUseRow = Static<typeof InUseRow>;

@@ -84,3 +84,8 @@ function indexFrom(spans: readonly Span[], offset: bigint): number {
   }
   return low;
 }
+
+/** Returns how many offsets the spans have together. They must not overlap. */
+export function sizeOfSpans(spans: readonly Span[]): bigint {
+  return spans.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
+}

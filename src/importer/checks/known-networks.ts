@@ -1,5 +1,5 @@
 import type { Network } from '../../client/client.ts';
-import { joinSpans, spanAt } from '../../base/collections/span.ts';
+import { clipSpans, joinSpans, spanAt } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
 import { type Address, BITS, type Family, formatAddress, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, formatCidr, lastAddress, overlaps, parseCidr } from '../../base/net/cidr.ts';
@@ -167,14 +167,23 @@ export class KnownNetworks {
 
   /**
    * Leaves out ranges that merely describe a network, because as allocations they would leave it without a free address. Warns about
-   * other ranges that cover most of a network.
+   * other ranges that cover most of a network. Two kinds are reserved instead: a band around other rows, and a DHCP range that
+   * leaves so little that the user must decide.
    */
   async checkBareRanges(warn: Warn): Promise<void> {
     const rows = this.#rows;
     if (rows.bareRanges.size === 0) return;
 
     const known = new Set((await this.#all()).map(({ cidr }) => formatCidr(cidr)));
-    for (const index of rows.allocations.indexes()) {
+    const indexes = rows.allocations.indexes();
+    const devices = joinSpans(
+      indexes.flatMap((index) => {
+        const row = rows.allocations.at(index);
+        return isObject(row) && row.end_ip === undefined ? (parseRange(String(row.ip)) ?? []) : [];
+      }),
+    );
+
+    for (const index of indexes) {
       const line = rows.allocations.lineOf(index);
       const bare = rows.bareRanges.get(line);
       const range = bare && requestedRangeOf(rows.allocations.at(index));
@@ -187,20 +196,20 @@ export class KnownNetworks {
       const network = `${formatAddress(family, first - (first % size))}/${BITS[family] - bits}`;
       const others = size - (last - first + 1n);
       // In a tiny network, a range of two addresses is more likely to be really in use.
-      if (!known.has(network) || size < 8n || 2n * others >= size) continue;
-
+      const isMost = known.has(network) && size >= 8n && 2n * others < size;
       // The three addresses outside the range may be the network address, the broadcast address, and the gateway.
       const share = `${others <= 3n ? 'the whole' : 'most of the'} network ${network}`;
-      if (others > 3n || bare.isInUse) {
-        warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
-      } else {
+      const [device] = clipSpans(devices, first, last);
+
+      if (isMost && others <= 3n && !bare.isInUse) {
         const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
-        rows.leftOut.push({
-          list: 'allocations',
-          line,
-          reason: `the range ${formatRange(range)} would take ${share}: ${remedy}`,
-        });
+        rows.add('allocations', line, { skipped: `the range ${formatRange(range)} would take ${share}: ${remedy}` });
         rows.allocations.remove(index);
+      } else if (device ?? (isMost && bare.isDynamic && others < 13n)) {
+        rows.noteInUse(line, range);
+        rows.allocations.remove(index);
+      } else if (isMost) {
+        warn(`The range in ${describePlace(rows.placeOf(line))} counts as in use, and takes ${share}`);
       }
     }
   }

@@ -4,6 +4,8 @@ import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf } from '../../base/remedy.ts';
+import { isForVms, isHostRange } from '../columns/bands.ts';
+import { isRange } from '../formats/mentions.ts';
 import { saysInUse } from '../columns/cells.ts';
 import type { ReadChoices } from '../columns/choices.ts';
 import { onOneLine } from '../formats/spelling.ts';
@@ -34,13 +36,17 @@ export async function planReservations(
   const notes = new UnusedNotes(rows, checked);
 
   const wanted: InNetwork[] = [];
+  // Beside a band for VMs, a `Host Range` is that of their hosts.
+  const divided = new Set(unused.filter(({ mention }) => isForVms(mention)).map(({ network }) => network));
   for (const each of unused) {
-    const { network, text } = each;
+    const { mention, network, text } = each;
     if (!network) {
       notes.leaveOut(each, `if you need this network, run ippool network add ${text}`);
+    } else if (isRange(mention) && (divided.has(network) ? isForVms(mention) : isHostRange(mention))) {
+      notes.leaveOut(each, `it is for VMs; ${reserveAdviceOf(text, network)}`);
     } else if (isToReserve(rows, each, options.reserve)) {
       wanted.push({ ...each, network });
-    } else if (!rows.dynamicRanges.has(each.mention)) {
+    } else if (!rows.dynamicRanges.has(mention)) {
       notes.leaveOut(each, gatewayAdviceOf(each, network) ?? reserveAdviceOf(text, network));
     }
   }
@@ -75,9 +81,8 @@ export async function planReservations(
 }
 
 function isToReserve(rows: FileRows, { mention, text }: UnusedAddress, choice: ReadChoices['reserve']): boolean {
-  const { first, last } = mention.range;
   if (choice === 'none') return false;
-  if (first === last) return true;
+  if (!isRange(mention)) return true;
 
   // A title's prefix inside a larger network is a heading, and says nothing about its addresses.
   const isFree = rows.titledNetworks.has(text) || SAYS_FREE.test(mention.text);
@@ -107,14 +112,14 @@ function requestOf(rows: FileRows, { mention, network }: InNetwork, { file, rese
     network: formatCidr(network.cidr),
     vrf: network.vrf,
     reason: onOneLine(`In use according to ${name}, ${describePlace(rows.placeOf(mention.line))}`).slice(0, 256),
-    ...(reserve === 'all' && { may_fill: true }),
+    may_fill: reserve === 'all',
   };
 }
 
 function decisionOf({ network }: InNetwork): string {
   const ways =
     'If ippool is to allocate it, add --reserve addresses. If something else keeps using it, add --reserve all';
-  return `reserving it would leave ${formatCidr(network.cidr)} no address for a VM. ${ways}`;
+  return `reserving it would leave ${formatCidr(network.cidr)} too few addresses for VMs. ${ways}`;
 }
 
 function gatewayAdviceOf({ mention, text }: UnusedAddress, network: NetworkOfImport): string | undefined {

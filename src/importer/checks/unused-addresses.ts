@@ -3,11 +3,12 @@
 import { SetMap } from '../../base/collections/set-map.ts';
 import { clipSpans, joinSpans, type Span, spanAt } from '../../base/collections/span.ts';
 import { isObject } from '../../base/input/json.ts';
-import { type Mention, mentionsIn } from '../formats/mentions.ts';
+import { isRange, type Mention, mentionsIn } from '../formats/mentions.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { contains, formatCidr, lastAddress } from '../../base/net/cidr.ts';
 import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
+import { isForVms, saysDynamic } from '../columns/bands.ts';
 import { saysInUse } from '../columns/cells.ts';
 import { type PossibleRange, rangesInCells, rangesInText } from '../columns/range-ends.ts';
 import { type FileRows, type NetworkOfImport, vrfAndCidrOf } from '../rows/file-rows.ts';
@@ -40,19 +41,21 @@ interface VrfImport {
 export function findUnusedAddresses(rows: FileRows, known: readonly NetworkOfImport[]): UnusedAddress[] {
   const { imported, imports, vrfs } = surveyOf(rows, known);
   const seen = new Set([...rows.implied, ...known].map(({ cidr }) => formatCidr(cidr)));
+  const ofVms = new Set<string>();
   const found: UnusedAddress[] = [];
   const unimportedIn = vrfs.size > 1 ? vrfSearchOf(rows, known, imports, vrfs) : () => [];
 
   /** Returns whether the mention is listed. @param isCertain whether its addresses are in use even if they are the whole network */
   const examine = (mention: Mention, isCertain = false) => {
-    const { first, last } = mention.range;
     const text = textOf(mention);
-    if (seen.has(text)) return false;
+    // A range is found again if one line leaves it to VMs, and another gives it to DHCP.
+    if (seen.has(text) && !(saysDynamic(mention.text) && ofVms.delete(text))) return false;
+    if (isForVms(mention)) ofVms.add(text);
 
     const isImported = isCovered(mention.range, imported);
     if (!isImported) seen.add(text);
     const around = isImported ? unimportedIn(mention) : networksAround(mention.range, known, vrfs);
-    const networks = around.filter((network) => (isCertain && first !== last) || !describesNetwork(mention, network));
+    const networks = around.filter((network) => (isCertain && isRange(mention)) || !describesNetwork(mention, network));
     const listed = !isImported && around.length === 0 && rows.titledNetworks.has(text) ? [undefined] : networks;
     for (const network of listed) found.push({ mention, text, network });
     return listed.length > 0;
@@ -190,7 +193,10 @@ function textOf({ range, cidr }: Mention): string {
 }
 
 /** Whether a mention is the network itself, its usable range, or an address that it never allocates. */
-function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gateway }: NetworkOfImport): boolean {
+function describesNetwork(
+  { range, cidr: prefix, text, label = '' }: Mention,
+  { cidr, gateway }: NetworkOfImport,
+): boolean {
   const { family, first, last } = range;
   const base = cidr.base;
   const end = lastAddress(cidr);
@@ -200,7 +206,7 @@ function describesNetwork({ range, cidr: prefix, text }: Mention, { cidr, gatewa
   }
   if (prefix) return prefix.prefixLength <= cidr.prefixLength;
   // A usable range omits the network address and the broadcast address, and may omit the gateway.
-  return first <= base + 2n && last >= end - 2n && !saysInUse([text]);
+  return first <= base + 2n && last >= end - 2n && !saysInUse([text, label]);
 }
 
 function isCovered({ family, first, last }: Range, spans: SpansByFamily): boolean {

@@ -17,7 +17,7 @@ import { cidrOf, rangeTextOf } from './cells.ts';
 import { evidenceOf, headingWordsOf, namesAddresses, type TableReading, type Verdict } from './column-evidence.ts';
 import { judgeDeviceColumns, judgeNames, judgeVmColumn } from './name-columns.ts';
 import { hasOwnAddress, type KnownNetwork, networkOfRow } from './safeguards.ts';
-import { tableKindOf } from './table-kind.ts';
+import { judgeNetworkColumn, tableKindOf } from './table-kind.ts';
 import { ADDRESS_FIELDS, NETWORK_FIELDS, RANGE_HEADINGS } from './vocabulary.ts';
 
 // This file infers the meaning of a table's columns. table-kind.ts decides what a table lists, and name-columns.ts and address-columns.ts
@@ -75,7 +75,7 @@ export function inferColumns(beginning: TableSample, options: InferOptions): Inf
   const flags = judgeVmColumn(columnsWith([]), sample);
   const columns = columnsWith(settledBy([flags]));
   const kind = tableKindOf(columns);
-  if (kind === 'networks') return { choices: [], warnings: [] };
+  if (kind === 'networks') return { choices: settledBy([judgeNetworkColumn(columns)]), warnings: [] };
 
   const reader = new ColumnReader(columns);
   const names = judgeNames(columns, kind);

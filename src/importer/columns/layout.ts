@@ -45,6 +45,8 @@ export const MAPPABLE_FIELDS: readonly string[] = Object.keys({
 const REQUIRED: readonly string[] = ['ip', 'prefix', 'network', 'network_id', 'cidr', 'subnet', 'vm_id'];
 /** The fields that only allocations have, and networks do not. */
 const OF_ALLOCATIONS: readonly string[] = ['ip', 'vm_id', 'hostname', 'mac', 'count', 'ttl', 'expires_at'];
+/** The fields whose misspelled heading never stops an import. */
+const DISPENSABLE = /^(?:gateway|floating|pools|routes)$/;
 /** The fields that only describe a row. */
 const REMARKS: readonly string[] = ['description', 'role', 'purpose', 'environment', 'tags'];
 export const IP_HEADINGS: ReadonlySet<string> = new Set(['ip', ...(ADDRESS_FIELDS.ip ?? [])].map(headingKeyOf));
@@ -252,8 +254,8 @@ function refuseTypos(
     const suggestion =
       field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
     // A row is complete without `gateway`, `floating`, and the newer fields (see api/unknown-names/established-names.ts), so a heading that resembles one
-    // of them, such as subnet_id, does not stop the import.
-    if (suggestion === undefined || !established.has(suggestion) || /^(?:gateway|floating)$/.test(suggestion)) continue;
+    // of them, such as subnet_id or Pool, does not stop the import.
+    if (suggestion === undefined || !established.has(suggestion) || DISPENSABLE.test(suggestion)) continue;
     const remedy = `add --map '${heading}=${suggestion}' or --map '${heading}=${IGNORE}'`;
     problems.push(`has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
   }

@@ -1,6 +1,6 @@
 // Finds ranges whose ends are in two cells or two lines. They are reserved, and never imported.
 
-import type { Mention } from '../formats/mentions.ts';
+import { isRange, type Mention } from '../formats/mentions.ts';
 import { headingWordsOf } from './column-evidence.ts';
 
 export const RANGE_START =
@@ -47,12 +47,12 @@ function joinNeighbors(
   mentions: readonly Mention[],
   mayBeEnds: (start: Mention, end: Mention) => boolean,
 ): PossibleRange[] {
-  const addresses = mentions.filter(({ range }) => range.first === range.last);
+  const addresses = mentions.filter((mention) => !isRange(mention));
   return addresses.flatMap((start, index) => {
     const end = addresses[index + 1];
     if (!end || end.range.first <= start.range.first || !mayBeEnds(start, end)) return [];
 
     const range = { ...start.range, last: end.range.last };
-    return { line: start.line, range, text: `${start.text} ${end.text}`, ends: [start, end] };
+    return { line: start.line, label: start.label, range, text: `${start.text} ${end.text}`, ends: [start, end] };
   });
 }

@@ -1,5 +1,6 @@
 import { hasAddress } from '../formats/spelling.ts';
 import {
+  AS_HEADINGS_SAY,
   type ColumnEvidence,
   hasAddresses,
   mostly,
@@ -7,6 +8,7 @@ import {
   repeats,
   unreadOf,
   unreadUnder,
+  type Verdict,
   withField,
 } from './column-evidence.ts';
 import { HYPERVISOR_HEADINGS, NAME_HEADINGS, OF_NO_MACHINE, PLAIN_ADDRESS } from './vocabulary.ts';
@@ -26,6 +28,19 @@ export function tableKindOf(columns: readonly ColumnEvidence[]): TableKind {
   );
   const hasHypervisors = unreadUnder(columns, HYPERVISOR_HEADINGS).length > 0;
   return unreadUnder(columns, NAME_HEADINGS).length > 0 && (hasPowerStates || hasHypervisors) ? 'vms' : 'machines';
+}
+
+/**
+ * In a list of networks, the CIDRs under `Network` are the networks to add. Only beside the names of devices do they say where each row
+ * gets an address.
+ */
+export function judgeNetworkColumn(columns: readonly ColumnEvidence[]): Verdict {
+  const network = withField(columns, 'network');
+  const isListed =
+    network?.isChosen === false &&
+    !withField(columns, 'cidr', 'subnet', 'prefix') &&
+    !columns.some(({ words }) => /^(?:host|device|server|machine|instance|guest)$/.test(words));
+  return isListed ? { readings: [[[network, 'cidr']]] } : AS_HEADINGS_SAY;
 }
 
 function listsNetworks(columns: readonly ColumnEvidence[]): boolean {

@@ -1,10 +1,11 @@
 // Finds the networks that the text around a table describes, and the other addresses that it mentions.
 
-import { type Mention, mentionsIn } from '../formats/mentions.ts';
+import { isRange, type Mention, mentionsIn } from '../formats/mentions.ts';
 import { addressIn, networkIn, prefixLengthIn } from '../formats/spelling.ts';
 import { filledCellsOf, type InputRow, type InputTable } from '../formats/table.ts';
 import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, formatCidr, overlaps } from '../../base/net/cidr.ts';
+import { endsBelowDynamic, saysDynamic } from './bands.ts';
 import type { ImpliedNetwork } from '../rows/file-rows.ts';
 
 /** A network of a title. It is added only if it contains the address of a row. */
@@ -19,6 +20,10 @@ const HEADING = /^#|^[-* ]*(?:ipv[46] )?(?:subnet|network|cidr)\b/i;
 const SHORTEST_PREFIX = { 4: 20, 6: 64 } as const;
 /** Only this many networks are compared, the nearest first. */
 const MAX_NETWORKS = 200;
+/** Matches the words that introduce several clauses, as in `DHCP pools: laptops …, VMs …`. */
+const LEAD_IN = /^\D*?: \p{L}+ /u;
+/** Matches the end of a clause about a range, as in `VMs 10.0.1.50-99, DHCP …` and `10.0.1.50-99 (VMs), …`. */
+const CLAUSE_END = /(?<=\d[^,;]{0,40})[,;.](?= \W*\p{L})|(?<=\)),/u;
 
 /**
  * Returns the networks that the rows above a header or the name of a sheet describe: `Office (10.0.1.0/24)`, or rows such as
@@ -74,28 +79,37 @@ function chosenAmong(lines: readonly string[]): Cidr[] {
  * Returns the addresses and ranges in rows of text. An abbreviation such as `.100` belongs to the last network above it.
  *
  * @param earlier the networks of the text above these rows
+ * @param isDynamic whether the heading above these rows is about DHCP
  */
-export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNetwork[]): Mention[] {
+export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNetwork[], isDynamic = false): Mention[] {
   let networks = earlier.slice(0, 1).map(({ cidr }) => cidr);
   return rows.flatMap((row) => {
-    const text = textOf(row);
+    let text = textOf(row);
     const named = cidrsIn(text).filter(({ family }) => family === 4);
     if (named.length > 0) networks = named;
     const [only, other] = networks;
-    if (only?.family !== 4 || only.prefixLength < 24 || other) return mentionsIn(row.line, text);
-    const octets = formatAddress(4, only.base).replace(/\.\d+$/, '');
-    return mentionsIn(
-      row.line,
-      text.replaceAll(/(?<![\w.]|\d\s?\W\s?)(?=\.\d{1,3}\b)|(?<=, )(?=\.\d{1,3}\b)/g, octets),
-    );
+    if (only?.family === 4 && only.prefixLength >= 24 && !other) {
+      const octets = formatAddress(4, only.base).replace(/\.\d+$/, '');
+      text = text.replaceAll(/(?<![\w.]|\d\s?\W\s?)(?=\.\d{1,3}\b)|(?<=, )(?=\.\d{1,3}\b)/g, octets);
+    }
+
+    isDynamic = endsBelowDynamic([row], isDynamic);
+    return withLabels(mentionsIn(row.line, text), text, isDynamic || saysDynamic(LEAD_IN.exec(text)?.[0] ?? ''));
   });
 }
 
-/** Returns all rows of a table that is skipped. A cell under a heading such as `Gateway` gets that heading, as in a sentence. */
-export function withGatewaysLabeled({ header, rows }: InputTable): InputRow[] {
+/** Labels each mention with its line, or with its clause if the line has several ranges. */
+function withLabels(mentions: readonly Mention[], text: string, isDynamic: boolean): Mention[] {
+  const clauses = mentions.filter(isRange).length > 1 ? text.split(CLAUSE_END) : [];
+  const labels = clauses.flatMap((clause) => mentionsIn(0, clause).map(() => clause));
+  return mentions.map((mention, at) => ({ ...mention, label: isDynamic ? 'DHCP' : (labels[at] ?? text) }));
+}
+
+/** Returns all rows of a table that is skipped. A cell under a heading such as `Gateway` or `DHCP` gets that heading, as in a sentence. */
+export function withCellsLabeled({ header, rows }: InputTable): InputRow[] {
   const listsRoutes = header.cells.some((heading) => /^(?:destination|target|(?:static )?route)\b/i.test(heading));
   const labels = header.cells.map((heading) =>
-    !listsRoutes && /gateway|^(?:gw|router)\b/i.test(heading) ? `; ${heading}: ` : '',
+    !listsRoutes && /gateway|^(?:gw|router)\b|dhcp|dynamic|vms? range/i.test(heading) ? `; ${heading}: ` : '',
   );
   const labeled = (cell: string, at: number) => cell && `${labels[at] ?? ''}${cell}`;
   return [header, ...Array.from(rows, (row) => ({ ...row, cells: row.cells.map(labeled) }))];

@@ -12,15 +12,23 @@ export interface Mention {
   readonly gateway?: 'plain' | 'qualified' | undefined;
   /** The whole line. */
   readonly text: string;
+  /** The words that say what a range is for. Only a title, a note outside the rows, or a column of a network has them. */
+  readonly label?: string | undefined;
 }
 
 const ADDRESS = String.raw`(?:\d{1,3}\.){3}\d{1,3}(?!\.?\d)|[\da-f]{1,4}:[\da-f]{0,4}:[\da-f:]{0,32}(?:[\da-f]|(?<=::))`;
 /** The end of a range may be abbreviated: `20`, `.20`, `1.20`, `2f`, or `::2f`. */
 const END = String.raw`${ADDRESS}|(?:\.?\d{1,3}(?:\.\d{1,3})?|::?[\da-f]{1,4}|\d[\da-f]{0,3})(?!\w|\.\d)`;
-const DASH = String.raw` ?(?:<?[-=]{1,2}>|--|[-\u2010-\u2015\u2212~\u2026\u2192\u2194\u21d2\u27f7]|\.{2,3}) ?| (?:to|through|thru|until|till|bis|\u00e0) `;
-/** After a word such as `pool`, the ends of a range may also be in two cells, or be joined by `and`. */
-const AFTER_WORD = String.raw`(?<=\b(?:range|pool|scope|between)\b[^\d]{1,20}[\d.:a-f]{1,39})(?: | and )(?=${ADDRESS})`;
-const MENTION = String.raw`(?<!\d|\d\.)(${ADDRESS})( ?/ ?\d{1,3}(?!\.?\d))?(?:(?:${DASH}|${AFTER_WORD})(${END}))?`;
+const DASH = String.raw`<?[-=]{1,2}>|--|[-\u2010-\u2015\u2212~\u2026\u2192\u2194\u21d2\u27f7]|&[mn]dash;|\.{2,3}| (?:to|through|thru|until|till|bis|\u00e0) `;
+/** What may stand around a dash: spaces, quotes, and the marks of Markdown and HTML for code, emphasis, and links. */
+const MARKS = String.raw`(?:[ \x60*_"'[]|\]\([^()]*\)|</?\w+>|&nbsp;){0,8}`;
+/** A word that announces a range. `DHCP servers` and `DNS/DHCP` announce a list instead. */
+const RANGE_WORD = String.raw`\b(?:range|pool|scope|between)\b[^\d]{1,20}|(?<!/|and )\b(?:dhcp(?:v6)?|dynamic)(?: (?:clients|leases|addresses|for \w+))?[^\w,;|]{1,5}`;
+/** After such a word, the ends of a range may also be in two cells, or be joined by `and`. */
+const AFTER_WORD = String.raw`(?<=(?:${RANGE_WORD})[\d.:a-f]{1,39})${MARKS} (?:and )?${MARKS}(?=${ADDRESS})(?!255\.)`;
+const MENTION = String.raw`(?<!\d|\d\.)(${ADDRESS})( ?/ ?\d{1,3}(?!\.?\d))?(?:(?:${MARKS}(?:${DASH})${MARKS}|${AFTER_WORD})(${END}))?`;
+/** A range in brackets or braces: `10.0.1.[2:6]`, `10.0.1.[2-6]`, `10.0.1.{2..6}`, or `fd00::[a:f]`. */
+const PATTERN: Readonly<RegExp> = /([.:])[[{(]([\da-f]{1,4}) ?(?:[:\u2013-]|\.\.) ?([\da-f]{1,4})[\]})]/gi;
 
 const GATEWAY = String.raw`(?:(?:default|standard)?gateway[46]?|\bgw|\brouters?|\bdefault route)\b`;
 const PUNCTUATION = String.raw`[^\p{L}\d.;]*$`;
@@ -53,9 +61,15 @@ function gatewayLabelOf(text: string, previous: number, start: number, end: numb
   return BEFORE_QUALIFIED_GATEWAY.test(before) ? 'qualified' : undefined;
 }
 
+/** Whether a mention has more than one address. */
+export function isRange({ range }: Pick<Mention, 'range'>): boolean {
+  return range.first !== range.last;
+}
+
 /** Finds the addresses and ranges in a line. */
 export function mentionsIn(line: number, text: string): Mention[] {
-  const matches = [...text.replaceAll(/\s+/g, ' ').matchAll(new RegExp(MENTION, 'gi'))];
+  const plain = text.replaceAll(/\s+/g, ' ').replaceAll(PATTERN, '$1$2-$1$3');
+  const matches = [...plain.matchAll(new RegExp(MENTION, 'gi'))];
   const endOf = (match: RegExpExecArray | undefined) => (match ? match.index + match[0].length : 0);
   return matches.flatMap((match, index): Mention[] => {
     const [, start = '', length, end = ''] = match;
@@ -63,7 +77,7 @@ export function mentionsIn(line: number, text: string): Mention[] {
     const cidr = length === undefined ? undefined : parseCidr(`${first}${length.replaceAll(' ', '')}`);
     const whole = cidr ? undefined : parseRange(`${first}-${withoutPadding(completed(end, first ?? ''))}`);
     if (whole) return [{ line, range: whole, text }];
-    const gateway = gatewayLabelOf(match.input, endOf(matches[index - 1]), match.index, endOf(match));
+    const gateway = gatewayLabelOf(plain, endOf(matches[index - 1]), match.index, endOf(match));
     // What follows the dash is another address, or merely a number.
     return [cidr ? formatCidr(cidr) : first, addressIn(end)].flatMap((each, at) => {
       const range = parseRange(each ?? '');

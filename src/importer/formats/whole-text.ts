@@ -21,6 +21,9 @@ const COMMENTS: Readonly<Partial<Record<TextFormat, RegExp>>> = {
   libvirt: /("[^"<\n]*")|<!--[^]*?(?:-->|$)/,
 };
 
+/** Matches a line whose first cell announces a range, such as `DHCP pool`. A lowercase `dhcp` alone is more likely the name of a host. */
+const RANGE_LINE = /^\W*(?:(?:\w+ )?(?:DHCP|dhcp[ -]|Dynamic|[Rr]ange)|(?:Pool|Scope|(?:IP|Address) [Pp]ool)(?! \w))/;
+
 /** Removes the comments of a configuration. The lines keep their numbers. */
 export function withoutComments(format: TextFormat, text: string): string {
   const comment = COMMENTS[format];
@@ -43,8 +46,13 @@ export function* passagesOfText(format: TextFormat, content: string): Generator<
 /** Resolves the escapes of Markdown and JSON, which would hide an address or the end of a range. */
 function plainTextOf(format: TextFormat, text: string): string {
   // A tab separates cells, so `10.0.1.5`, `-`, and `20` are not a range.
-  if (format === 'table') return text.replaceAll('\t', '|').replaceAll(/\\(?=[.-])/g, '');
+  if (format === 'table') return withEndsJoined(text.replaceAll('\t', '|').replaceAll(/\\(?=[.-])/g, ''));
   return text.replaceAll(/\\(?:u[\da-fA-F]{4}|[nrt/\\])/g, (escape) => JSON.parse(`"${escape}"`) as string);
+}
+
+/** Removes the separators from a row such as `DHCP,FIRST,LAST`, which then reads like a sentence. */
+function withEndsJoined(row: string): string {
+  return RANGE_LINE.test(row) ? row.replaceAll(/[,;|"]/g, ' ') : row;
 }
 
 /** Yields the rows of a workbook's sheets, whose lines are numbered continuously. */
@@ -57,7 +65,7 @@ export function* passagesOfSheets(
     if (!isExempt(sheet)) {
       yield { line: offset + 1, text: sheet.sheet ?? '' };
       for (const { line, cells } of [...sheet.titles, sheet.header, ...sheet.rows]) {
-        yield { line: offset + line, text: cells.join('|') };
+        yield { line: offset + line, text: withEndsJoined(cells.join('|')) };
       }
     }
     offset += sheet.lines;

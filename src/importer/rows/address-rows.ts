@@ -16,9 +16,11 @@ import type { InputRow } from '../formats/table.ts';
 import { rangesInUnreadCell } from '../formats/unread-cell.ts';
 import { BITS, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, parseCidr } from '../../base/net/cidr.ts';
+import { formatRange, parseRange, type Range } from '../../base/net/range.ts';
+import { isForVms, saysDynamic } from '../columns/bands.ts';
 import { parseMetadata } from '../../api/metadata/metadata-text.ts';
 import { commonOf, flagOf, FREE, parseWholeNumber } from '../columns/cells.ts';
-import type { Converted, ImpliedNetwork } from './file-rows.ts';
+import type { BareRange, Converted, ImpliedNetwork } from './file-rows.ts';
 import type { VrfNames } from '../columns/foreign-names.ts';
 import { aliasesAmong, ptrIn } from './further-names.ts';
 import type { TableLayout } from '../columns/layout.ts';
@@ -47,8 +49,10 @@ export interface AddressRowsOptions {
   readonly onVlan: (line: number, cell: VlanCell) => void;
   /** Whether a row, or the title of its table, says that the range of the row is in use. */
   readonly isInUse: (row: InputRow) => boolean;
-  /** Called for a range that has no owner, with whether its row says that it is in use. */
-  readonly onBareRange: (line: number, range: { readonly isInUse: boolean }) => void;
+  /** Whether the heading above the table is about DHCP. */
+  readonly isDynamic: boolean;
+  /** Called for a range that has no owner. */
+  readonly onBareRange: (line: number, range: BareRange) => void;
 }
 
 const IN_USE = /^(?:active|allocated|assigned|reserved|used|in use|static|dhcp|slaac|online|offline|up|down|taken)$/i;
@@ -123,7 +127,8 @@ export class AddressRows {
         'an address without a name or a status counts as in use; ippool import --skip-unnamed leaves it out',
       );
     }
-    if (block.end_ip !== undefined) this.#noteRange(values, row);
+    const range = block.end_ip === undefined ? undefined : parseRange(`${block.ip}-${block.end_ip}`);
+    if (range && this.#isLeftToVms(range, values, row)) return { skipped: `${formatRange(range)} is for VMs` };
 
     if (nic !== undefined && vm_id === undefined) {
       changes.push(`without the NIC ${quotedExcerpt(nic)}: the row names no VM`);
@@ -181,22 +186,31 @@ export class AddressRows {
     }
   }
 
-  #noteRange(values: Fields, row: InputRow): void {
-    const { layout, onBareRange } = this.#options;
+  /** Notes a range that has no owner, and returns whether its row leaves it to VMs. */
+  #isLeftToVms(range: Range, values: Fields, row: InputRow): boolean {
+    const { layout, onBareRange, isDynamic } = this.#options;
     // Under the heading "Name", the hostname may be the name of a network.
     const isHost = layout.columns.some(
       ({ field, heading }) => field === 'hostname' && headingKeyOf(heading) !== 'name',
     );
-    if ((values.vm_id ?? values.mac ?? (isHost ? values.hostname : undefined)) !== undefined) return;
+    const name = isHost && !/^(?:vms|virtual machines)$/i.test(values.hostname ?? '') ? values.hostname : undefined;
+    if ((values.vm_id ?? values.mac ?? name) !== undefined) return false;
+
     const { heading = '', isChosen = false } = layout.columns.find(({ field }) => field === 'ip') ?? {};
     // The ranges are in use if the user has said so, or if they come from an export of NetBox or ippool, which lists only used ranges.
-    if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return;
-    const isInUse = IN_USE.test(values.status ?? '') || this.#options.isInUse(row);
-    onBareRange(row.line, { isInUse });
+    if (isChosen || layout.isNetBox || (heading === 'ip' && this.#fields.has('end_ip'))) return false;
+
+    const hasStatus = IN_USE.test(values.status ?? '');
+    const isInUse = hasStatus || this.#options.isInUse(row);
+    const label = isDynamic ? 'DHCP' : row.cells.join(' ');
+    onBareRange(row.line, { isInUse, isDynamic: saysDynamic(label) });
+    if (!hasStatus && isForVms({ range, label })) return true;
+
     if (!isInUse && ['subnet', 'cidr', 'network'].some((field) => this.#fields.has(field))) {
       const remedy = `if it is what ippool may allocate, add --map '${heading}=ranges'`;
       this.#note(row.line, `a range without an owner counts as in use; ${remedy}`);
     }
+    return false;
   }
 
   /** The network of a row that has only a text such as `Office 10.0.1.0/24`. */

@@ -62,6 +62,12 @@ export interface PossibleRouter extends RouterAllocation {
   readonly warning: string;
 }
 
+/** What a row says about its range that has no owner. */
+export interface BareRange {
+  readonly isInUse: boolean;
+  readonly isDynamic: boolean;
+}
+
 /** The position of a row in the file. */
 export interface RowPosition {
   readonly sheet?: string;
@@ -96,11 +102,8 @@ export class FileRows {
   readonly guessed = new Set<string>();
   /** The indexes of the allocations that are the second address of their row. A row is still useful without its second address. */
   readonly seconds = new Set<number>();
-  /**
-   * The lines with a range that has no owner, and so may merely describe a network. Each records whether the row says that it is in
-   * use.
-   */
-  readonly bareRanges = new Map<number, { readonly isInUse: boolean }>();
+  /** The lines with a range that has no owner, and so may merely describe a network. */
+  readonly bareRanges = new Map<number, BareRange>();
   /** The fields that each line inherits from merged cells above it. A value such as a unique name may be valid only for the first row. */
   readonly merged = new Map<number, readonly string[]>();
   /** The gateways that rows name without their network. */

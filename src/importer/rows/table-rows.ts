@@ -9,6 +9,7 @@ import type { Passage } from '../formats/whole-text.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';
+import { endsBelowDynamic } from '../columns/bands.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, cidrOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
 import { type Converted, describePlace, FileRows } from './file-rows.ts';
@@ -40,10 +41,10 @@ import {
   type TitledNetwork,
   titledNetworksOf,
   whyTitle,
-  withGatewaysLabeled,
+  withCellsLabeled,
 } from '../columns/titled-network.ts';
 import { isSettingsText, noColumnError, whyIgnored } from './unknown-header.ts';
-import { noteSkippedTable, settingsCollector } from './unread-settings.ts';
+import { noteSkippedTable, noteTableInTitles, settingsCollector } from './unread-settings.ts';
 
 /** Matches the name of a bridge or port group. Under ippool's own headings, any other unknown network is an error. */
 const BRIDGE_OR_PORT_GROUP = /^(?:vm|vir|lxd|incus|xen|ovs)?br(?:idge)?[\d-]|\s/;
@@ -92,6 +93,8 @@ export async function rowsOfTables(
     const { sheet, prose } = table;
     if (sheet !== undefined) rows.beginSheet(sheet, offset);
 
+    const titles = [...(prose?.above ?? []), ...table.titles];
+    const isDynamic = endsBelowDynamic(titles);
     const mention = (text: readonly InputRow[]) => rows.mention(mentionsOf(text, titled), offset);
     const retitle = (text: readonly InputRow[], name?: string) => {
       mention(text);
@@ -100,16 +103,17 @@ export async function rowsOfTables(
     };
     // The name of a sheet may be the only place that names its network, and the sheets of a workbook are independent.
     if (sheet !== undefined) titled = titledNetworksOf([], sheet);
-    retitle([...(prose?.above ?? []), ...table.titles], sheet);
+    retitle(titles, sheet);
+    noteTableInTitles(rows, table.titles, offset);
 
     const text = { titled: () => titled, mention, retitle };
-    const reading = { table, text, offset, rows, vrfs, hasOtherTables: known.length > 1 };
+    const reading = { table, titles, text, offset, rows, vrfs, hasOtherTables: known.length > 1 };
     const isRead = known.includes(table) && (await readTable(reading, options, count));
     if (!isRead) {
       if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
       if (!known.includes(table)) {
-        mention(withGatewaysLabeled(table));
-        noteSkippedTable(rows, table, offset);
+        rows.mention(mentionsOf(withCellsLabeled(table), titled, isDynamic), offset);
+        noteSkippedTable(rows, table, offset, isDynamic);
       }
     }
 
@@ -175,6 +179,8 @@ interface TextAround {
 
 interface Reading {
   readonly table: InputTable;
+  /** The text above the table's first header. */
+  readonly titles: readonly InputRow[];
   readonly text: TextAround;
   /** The number of lines in earlier sheets. */
   readonly offset: number;
@@ -216,12 +222,11 @@ function startValidSection(start: SectionStart, options: ReadOptions): Section |
 
 /** Returns undefined for a sheet without addresses and networks. */
 function startSection(
-  { table, header, sample, text, networks: known, offset, rows, vrfs }: SectionStart,
+  { table, titles, header, sample, text, networks: known, offset, rows, vrfs }: SectionStart,
   options: ReadOptions,
 ): Section | undefined {
   const { purpose, choices, warn } = options;
   const file = tableNameOf(table, options.file);
-  const titles = [...(table.prose?.above ?? []), ...table.titles];
   const isAllInUse = saysInUse([table.sheet ?? '', ...titles.flatMap(({ cells }) => cells)]);
   const isInUse = (row: InputRow) => isAllInUse || saysInUse(row.cells);
 
@@ -256,6 +261,7 @@ function startSection(
     vrfs,
     titled: text.titled,
     isInUse,
+    isDynamic: endsBelowDynamic(titles),
     onHeading: (row) => text.retitle([row]),
     onVmGateway: (ip) => rows.vmGateways.add(ip),
     imply: (network) => rows.imply({ ...network, line: offset + network.line }),

@@ -2,12 +2,15 @@
 
 import type { Cidr } from '../../base/net/cidr.ts';
 import { parseRange, type Range } from '../../base/net/range.ts';
+import { endsBelowDynamic } from '../columns/bands.ts';
 import { cidrOf, FREE, saysInUse } from '../columns/cells.ts';
 import { evidenceOf, repeats } from '../columns/column-evidence.ts';
 import type { TableLayout } from '../columns/layout.ts';
 import { OF_ROUTER, RANGE_END, RANGE_START, saysAny } from '../columns/range-ends.ts';
 import { networkOfRow } from '../columns/safeguards.ts';
 import { mentionsOf } from '../columns/titled-network.ts';
+import { isRange } from '../formats/mentions.ts';
+import { addressesIn } from '../formats/address-list.ts';
 import { type Fields, type InputColumn, matchColumns } from '../formats/columns.ts';
 import { addressIn, hasAddress, networkIn, rangeIn } from '../formats/spelling.ts';
 import type { InputRow, InputTable } from '../formats/table.ts';
@@ -47,9 +50,28 @@ export function settingsCollector(
 }
 
 /** Collects the columns of a table without a known heading, such as `Pool, Start, End`. It may list anything, so only the headings count. */
-export function noteSkippedTable(rows: FileRows, table: InputTable, offset: number): void {
+export function noteSkippedTable(
+  rows: FileRows,
+  table: Pick<InputTable, 'header' | 'rows'>,
+  offset: number,
+  isDynamic: boolean,
+): void {
   const columns = matchColumns(table.header, {}, [], '').filter((column) => mayDescribeNetwork(column, []));
-  for (const { line, cells } of table.rows) noteSettings(rows, { line: offset + line, cells }, columns);
+  for (const { line, cells } of table.rows) {
+    for (const column of columns) {
+      const range = parseRange(addressIn(cells[column.index] ?? '') ?? '');
+      const label = isDynamic ? 'DHCP' : [...cells, column.heading].join(' ');
+      if (range) rows.unreadSettings.push({ line: offset + line, range, text: column.heading, label, column });
+    }
+  }
+}
+
+/** Collects such a table among the titles of a sheet, which are all rows above the first known heading. */
+export function noteTableInTitles(rows: FileRows, titles: readonly InputRow[], offset: number): void {
+  const at = titles.findIndex(({ cells }) => cells.slice(1).some((cell) => saysAny(cell, RANGE_END)));
+  const header = titles[at];
+  if (!header) return;
+  noteSkippedTable(rows, { header, rows: titles.slice(at + 1) }, offset, endsBelowDynamic(titles.slice(0, at)));
 }
 
 /** Whether a column in a list of machines may describe their network, by its heading or because the machines share its values. */
@@ -63,24 +85,36 @@ function noteSettings(
   rows: FileRows,
   { line, cells }: InputRow,
   columns: readonly InputColumn[],
-  network?: Cidr,
+  network: Cidr | undefined,
 ): void {
+  // A cell such as `DHCP` under `Assignment` speaks of the row's ranges. The network's name, such as `VMs`, does not.
+  const remarks = cells.filter((cell) => saysInUse([cell]) && !hasAddress(cell));
   for (const column of columns) {
-    const cell = cells[column.index] ?? '';
-    const found = network && !hasAddress(cell) ? abbreviationsIn(cell, column, network) : [];
-    // In a description, a single `.15` may be any number, such as a version.
-    const short = found.filter(({ first, last }) => column.field !== 'description' || first !== last);
-    for (const range of short) rows.mentions.push({ line, range, text: `${column.heading} ${cell}` });
+    const { heading, index, field } = column;
+    const cell = cells[index] ?? '';
+    // The ends of a range may be listed in one cell, or stand in two cells below a merged heading.
+    const isMerged = columns.some((next) => next.index === index + 1 && next.heading === '');
+    const listed = addressesIn(isMerged ? `${cell} ${cells[index + 1]}` : cell);
+    const words = [heading, ...(listed.length === 2 ? listed : [cell]), ...remarks];
+    const found = mentionsOf([{ line, cells: words }], network ? [{ cidr: network }] : []);
+    const text = words.join(' ');
+    if (found.length === 0 && network) {
+      for (const range of numberedRangesIn(cell, column, network)) found.push({ line, range, text, label: text });
+    }
 
-    const range = parseRange(addressIn(cell) ?? '') ?? short[0];
-    if (range) rows.unreadSettings.push({ line, range, text: column.heading, column });
+    // Single addresses are left to the search of the whole text, unless they are abbreviated. In a description, `.15` may be a version.
+    const isShort = !hasAddress(cell) && field !== 'description';
+    const wanted = found.filter((each) => isShort || isRange(each));
+    rows.mention(wanted.map((each) => ({ ...each, gateway: undefined })));
+
+    const range = parseRange(addressIn(cell) ?? '') ?? (isShort ? found[0]?.range : undefined);
+    if (range) rows.unreadSettings.push({ line, range, text: heading, label: text, column });
   }
 }
 
-function abbreviationsIn(cell: string, column: InputColumn, cidr: Cidr): Range[] {
-  const dotted = mentionsOf([{ line: 0, cells: [cell] }], [{ cidr }]).map(({ range }) => range);
+function numberedRangesIn(cell: string, column: InputColumn, cidr: Cidr): Range[] {
   // Under any other heading, `100-199` may be ports or VLANs.
-  if (dotted.length > 0 || !(namesRange(column) || /^[.:]/.test(cell))) return dotted;
+  if (!namesRange(column) && !/^[.:]/.test(cell)) return [];
   return cell.split(/[,;\n]/).flatMap((part) => rangeIn(part, cidr) ?? []);
 }
 

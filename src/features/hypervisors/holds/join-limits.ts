@@ -1,4 +1,4 @@
-import { type Span, subtractSpans } from '../../../base/collections/span.ts';
+import { sizeOfSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { changeLabels } from '../../../core/own-labels.ts';
 import { normalizeRanges, parseRange, type Range } from '../../../base/net/range.ts';
@@ -55,8 +55,7 @@ export class JoinLimits {
       ...(this.#excluded.get(key) ?? []),
       ...added.map((span) => ({ ...span, family: network.cidr.family })),
     ]);
-    const count = excluded.reduce((sum, { first, last }) => sum + last - first + 1n, 0n);
-    if (count <= MAX_OWN_ADDRESSES && covers(offeredBy(after, cidrText), offeredBy(before, cidrText))) {
+    if (sizeOfSpans(excluded) <= MAX_OWN_ADDRESSES && covers(offeredBy(after, cidrText), offeredBy(before, cidrText))) {
       this.#excluded.set(key, excluded);
       return;
     }

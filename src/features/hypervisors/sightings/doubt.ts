@@ -1,5 +1,5 @@
 // Finds implausible sightings. Otherwise a router with proxy ARP, or a faulty host, could make all addresses of a network look used.
-import { clipSpans, type Span } from '../../../base/collections/span.ts';
+import { clipSpans, sizeOfSpans, type Span } from '../../../base/collections/span.ts';
 import { groupsOf } from '../../observed/parts.ts';
 import type { Observation, ObservedAddress } from '../../observed/resource.ts';
 import type { Spot } from './spot.ts';
@@ -89,5 +89,5 @@ function assignableAround({ network: { pools, assignable }, offset }: Spot): Spa
 }
 
 function capacityOf(spans: readonly Span[]): number {
-  return spans.reduce((sum, { first, last }) => sum + Number(last - first + 1n), 0);
+  return Number(sizeOfSpans(spans));
 }

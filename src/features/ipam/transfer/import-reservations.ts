@@ -1,5 +1,5 @@
 import { bisect } from '../../../base/collections/bisect.ts';
-import { clipSpans, joinSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
+import { clipSpans, joinSpans, sizeOfSpans, type Span, subtractSpans } from '../../../base/collections/span.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { formatRange, type Range } from '../../../base/net/range.ts';
 import { newId } from '../../../core/engine/id.ts';
@@ -18,8 +18,8 @@ export interface RangeInUse {
   readonly network: string | undefined;
   readonly vrf: string | undefined;
   readonly reason: string;
-  /** Whether the range may be reserved even if that leaves the network no address for a VM. */
-  readonly mayFill: boolean;
+  /** True accepts a range that leaves its network no address for a VM. False also refuses one that leaves almost none. */
+  readonly mayFill: boolean | undefined;
 }
 
 /** The reservations that one import makes, and those of earlier imports that its rows replace. */
@@ -39,7 +39,8 @@ export class ImportReservations {
    *
    * @throws PoolError `invalid_address`, `pool_exhausted`
    */
-  reserve(network: Network, { range, reason, mayFill }: RangeInUse): PoolEvent[] | { leftOut: string } {
+  reserve(network: Network, row: RangeInUse): PoolEvent[] | { leftOut: string } {
+    const { range, reason, mayFill } = row;
     const { assignable, reservationIndex, origin } = network;
     const span = spanIn(network, range);
     const earlier = this.#reserved.get(network) ?? [];
@@ -52,7 +53,7 @@ export class ImportReservations {
 
     const open = parts.filter((part) => isOpen(network, part));
     if (open.length === 0) return { leftOut: whyClosed(network, span) };
-    if (!mayFill && range.first !== range.last) refuseFilling(network, [...earlier, ...open], range);
+    if (!mayFill && range.first !== range.last) refuseFilling(network, [...earlier, ...open], row);
 
     this.#reserved.set(network, earlier);
     return open.flatMap((part) => {
@@ -126,8 +127,16 @@ function whyClosed(network: Network, span: Span): string {
   return `it is already allocated${owner ? ` to ${owner}` : ''}, so check that the file means the same device`;
 }
 
-function refuseFilling({ assignable, cidrText }: Network, reserved: readonly Span[], range: Range): void {
-  if (subtractSpans(assignable.spans, joinSpans(reserved)).length > 0) return;
-  const text = `reserving ${formatRange(range)} would leave ${cidrText} no address for a VM: omit the range, or set may_fill`;
+function refuseFilling(
+  { assignable, cidrText }: Network,
+  reserved: readonly Span[],
+  { range, mayFill }: RangeInUse,
+): void {
+  const left = sizeOfSpans(subtractSpans(assignable.spans, joinSpans(reserved)));
+  // Almost none is fewer than ten addresses, and less than a tenth of a small network.
+  const isEnough = mayFill === false ? left >= 10n || 10n * left >= sizeOfSpans(assignable.spans) : left > 0n;
+  if (isEnough) return;
+
+  const text = `reserving ${formatRange(range)} would leave ${cidrText} too few addresses for VMs: omit the range, or set may_fill`;
   throw new PoolError('pool_exhausted', text, { field: 'range' });
 }

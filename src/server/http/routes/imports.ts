@@ -159,7 +159,7 @@ function rangeInUseOf({ range: text, network, vrf, reason, may_fill }: InUseRow)
     network: network ?? undefined,
     vrf: vrf ?? undefined,
     reason: reason ?? '',
-    mayFill: may_fill === true,
+    mayFill: may_fill,
   };
 }
 
