@@ -7,10 +7,10 @@ import { saysInUse } from './cells.ts';
 
 /** `VM` in the singular counts only if no other noun follows, unlike in `VM hosts` or `VM 101`. */
 const VMS =
-  /\b(?:vms|vm(?![ -]?\d+[: ]|[ -](?!range|pool|ip|addr|start|from)[a-z])|virtual (?:machine|server)s|(?:kvm|libvirt) guests|ippool)\b/i;
+  /\b(?:vms|vm(?![ -]?\d+[: ]|[ -](?!range|pool|ip|addr|start|from)[a-z])|virtual (?:machine|server)s|virtuelle maschinen|(?:kvm|libvirt) guests|ippool)\b/i;
 /** Matches a label about the hosts of VMs, about VMs that ippool does not manage, or about VMs and other devices. */
 const OTHERS =
-  /\b(?:host|hyper|vmware|esx|old\b|legacy|existing|other|in use|not |non-)|(?<!(?:lxc|container)s? ?)(?:\band|[&/+,]) ?vm|vms ?(?:and\b|[&/+]) ?(?! |container|lxc)/i;
+  /\b(?:host|hyper|vmware|esx|old\b|legacy|existing|other|in use|not |non-)|(?<!(?:lxc|container)s? ?)(?:\band|\bor|[&/+,]) ?vm|vms ?(?:and\b|or\b|[&/+,]) ?(?! |container|lxc)/i;
 /** A smaller range under a label such as `Database VMs` more likely lists VMs that exist. */
 const SMALLEST_BAND = 16n;
 

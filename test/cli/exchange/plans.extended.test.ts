@@ -196,6 +196,7 @@ describe('a plan that divides a network into bands', () => {
     'of Wi-Fi guests': band('Guests'),
     'of existing VMs': band('Existing VMs'),
     'that VMs share with other devices': band('Cameras and VMs'),
+    'that lists VMs among other devices': band('VMs, printers, NAS'),
     'that is not for VMs': band('Not for VMs'),
     'that DHCP leases to VMs': band('VMs (DHCP)'),
     'in a column of DHCP ranges': [page(table('DHCP range|Use', '10.7.0.50-199|VMs')), OTHERS],
