@@ -327,13 +327,14 @@ export function Field(props: {
   readonly problem?: string | undefined;
   readonly isRequired?: boolean;
   readonly isSecret?: boolean;
+  readonly isMultiline?: boolean;
   readonly isReadOnly?: boolean;
   readonly suggestions?: readonly (readonly [value: string, note: string])[];
 }) {
   const { name, label, value, onInput, placeholder, hint, problem, isRequired = false, isSecret = false } = props;
   const list = useId();
   const shared = {
-    ref: (input: HTMLInputElement | null) => input?.setCustomValidity(problem ?? ''),
+    ref: (input: HTMLInputElement | HTMLTextAreaElement | null) => input?.setCustomValidity(problem ?? ''),
     name,
     value,
     placeholder,
@@ -341,13 +342,16 @@ export function Field(props: {
     readOnly: props.isReadOnly,
     autocomplete: 'off',
     spellcheck: false,
-    onInput: ({ currentTarget }: { readonly currentTarget: HTMLInputElement }) => onInput(currentTarget.value),
+    onInput: ({ currentTarget }: { readonly currentTarget: { readonly value: string } }) =>
+      onInput(currentTarget.value),
   };
 
   return (
     <label class="field">
       <span>{label}</span>
-      {isSecret ? (
+      {props.isMultiline ? (
+        <textarea rows={2} {...shared} />
+      ) : isSecret ? (
         <input type="password" {...shared} />
       ) : props.suggestions ? (
         <input type="text" list={list} {...shared} />

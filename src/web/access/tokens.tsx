@@ -4,7 +4,7 @@ import type { Token } from '../../client/client.ts';
 import { HOUR_SECONDS } from '../../base/time-units.ts';
 import { typedTimeOf } from '../dates.ts';
 import type { PageProps } from '../page.ts';
-import { CurlCommand, Dialog, Field, LocalTime, mayHaveSucceeded } from '../parts.tsx';
+import { CurlCommand, Dialog, Dropdown, Field, LocalTime, mayHaveSucceeded } from '../parts.tsx';
 import { isKnownUser } from '../session.ts';
 import { creationBodyOf, type FormSetting, listOf } from '../settings/setting.ts';
 import { SettingField } from '../settings/setting-field.tsx';
@@ -175,16 +175,12 @@ function CreateToken({ client, onClose }: FormProps) {
   return (
     <Dialog title="Create a token" action="Create" onClose={onClose} onSubmit={create}>
       <Field label="Name" value={name} onInput={setName} placeholder="hv-7" isRequired />
-      <label class="field">
-        <span>Role</span>
-        <select value={role} onChange={({ currentTarget }) => setRole(currentTarget.value)}>
-          {TOKEN_ROLES.map((each) => (
-            <option key={each} value={each}>
-              {each}: {MAY[each]}
-            </option>
-          ))}
-        </select>
-      </label>
+      <Dropdown
+        label="Role"
+        value={role}
+        options={Object.fromEntries(TOKEN_ROLES.map((each) => [each, `${each}: ${MAY[each]}`]))}
+        onChange={setRole}
+      />
       <details class="command">
         <summary>Limits</summary>
         <div class="pairs">

@@ -130,18 +130,15 @@ export function Allocate({ client, network, range: selected = '', onClose }: All
         <Field name="mac" label="MAC" value={mac} onInput={setMac} placeholder="52:54:00:… or auto" />
         <SettingField setting={LEASE} text={lease} onInput={setLease} />
       </div>
-      <label class="field">
-        <span>VM (optional)</span>
-        <textarea
-          name="vm_id"
-          rows={2}
-          spellcheck={false}
-          placeholder="its ID, or several IDs, one on each line"
-          value={vms}
-          onInput={({ currentTarget }) => setVms(currentTarget.value)}
-        />
-        <small class="text">A VM that already has an address in the network stays as it is.</small>
-      </label>
+      <Field
+        name="vm_id"
+        label="VM (optional)"
+        value={vms}
+        onInput={setVms}
+        placeholder="its ID, or several IDs, one on each line"
+        hint="A VM that already has an address in the network stays as it is."
+        isMultiline
+      />
       <SettingField setting={LABELS_SETTING} text={labels} onInput={setLabels} />
       {isAmbiguous ? (
         <p class="problem" role="alert">

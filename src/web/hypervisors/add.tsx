@@ -4,7 +4,7 @@ import { isLoopbackUrl } from '../../api/joining/join-secret.ts';
 import type { NewJoinSecret } from '../../api/schemas/joining.ts';
 import type { Client } from '../../client/client.ts';
 import { listOf } from '../settings/setting.ts';
-import { CommandText, CopyButton, CurlCommand, Dialog, Field } from '../parts.tsx';
+import { CommandText, CopyButton, CurlCommand, Dialog, Dropdown, Field } from '../parts.tsx';
 import { useStore } from '../store.ts';
 
 /** Creates a join secret, and shows the line to run on the new host. */
@@ -52,16 +52,12 @@ export function AddHypervisor({ client, onClose }: { readonly client: Client; re
         hint="The networks of its VMs. Optional for a hypervisor that joins again."
       />
       <div class="pairs">
-        <label class="field">
-          <span>Type</span>
-          <select
-            value={hypervisor}
-            onChange={({ currentTarget }) => setHypervisor(currentTarget.value as typeof hypervisor)}
-          >
-            <option value="libvirt">libvirt</option>
-            <option value="proxmox">Proxmox VE</option>
-          </select>
-        </label>
+        <Dropdown
+          label="Type"
+          value={hypervisor}
+          options={{ libvirt: 'libvirt', proxmox: 'Proxmox VE' }}
+          onChange={setHypervisor}
+        />
         <Field label="Bridge" value={bridge} onInput={setBridge} placeholder={USUAL_BRIDGES[hypervisor]} />
       </div>
       <Field

@@ -82,16 +82,13 @@ export function ImportOptionsForm({ choices, tables, onChange }: OptionsProps) {
             onInput={(offset) => onChange({ dates: { ...dates, offset: offset.trim() || undefined } })}
           />
         </div>
-        <label class="field">
-          <span>New VRF names, one on each line</span>
-          <textarea
-            rows={2}
-            spellcheck={false}
-            placeholder="Customer A=customer-a"
-            value={vrfs}
-            onInput={({ currentTarget }) => rename(currentTarget.value)}
-          />
-        </label>
+        <Field
+          label="New VRF names, one on each line"
+          value={vrfs}
+          onInput={rename}
+          placeholder="Customer A=customer-a"
+          isMultiline
+        />
         <Dropdown<string>
           label="Reserve other used addresses"
           value={choices.reserve ?? ''}

@@ -47,17 +47,14 @@ export function SettingField({ setting, text = '', onInput, isRequired = false }
   }
 
   return (
-    <label class="field">
-      <span>{label}, one on each line</span>
-      <textarea
-        name={name}
-        rows={2}
-        spellcheck={false}
-        placeholder={example}
-        value={text}
-        onInput={({ currentTarget }) => onInput(currentTarget.value)}
-      />
-    </label>
+    <Field
+      name={name}
+      label={`${label}, one on each line`}
+      value={text}
+      onInput={onInput}
+      placeholder={example}
+      isMultiline
+    />
   );
 }
 
