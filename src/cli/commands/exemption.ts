@@ -2,8 +2,8 @@ import type { FilterExemption } from '../../client/client.ts';
 import type { Command } from '../command.ts';
 import { vmIdOf, withIdHint } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
+import { listing } from '../listing.ts';
 
 const EXEMPTIONS: ListLayout<FilterExemption> = {
   none: 'No VM is exempt from the port filter. Exempt one with ippool exemption add.',
@@ -19,12 +19,7 @@ const list: Command = {
   aliases: ['exemption ls'],
   group: 'Addresses',
   help: 'List the VMs that are exempt from the port filter',
-  flags: viewFlags(EXEMPTIONS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).filterExemptions.list(), EXEMPTIONS);
-    return 0;
-  },
+  ...listing(EXEMPTIONS, (client) => client.filterExemptions.list()),
 };
 
 const add: Command = {

@@ -2,9 +2,9 @@ import type { FencedGroup } from '../../client/client.ts';
 import type { Command, Context } from '../command.ts';
 import { vmIdOf } from '../find/find-vm.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
 import { defined, flagError } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
+import { listing } from '../listing.ts';
 
 const GROUPS: ListLayout<FencedGroup> = {
   none: 'No fenced groups found. Create one with ippool fenced-group set.',
@@ -25,12 +25,7 @@ const list: Command = {
   aliases: ['fenced-group ls'],
   group: 'Addresses',
   help: 'List the groups of hosts that a cluster manager fences',
-  flags: viewFlags(GROUPS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).fencedGroups.list(), GROUPS);
-    return 0;
-  },
+  ...listing(GROUPS, (client) => client.fencedGroups.list()),
 };
 
 const get: Command = {

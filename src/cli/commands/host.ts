@@ -10,10 +10,10 @@ import { waitRemedyOf } from '../../base/wait-words.ts';
 import type { Command, Context } from '../command.ts';
 import { printable } from '../output/printable.ts';
 import type { ListLayout, OutputColumn } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import { hostAdd } from './host-add.ts';
 import type { NetworkNamer } from '../output/network-names.ts';
+import { listing } from '../listing.ts';
 
 type AgentHost = Extract<Hypervisor, Host>;
 
@@ -161,12 +161,7 @@ const list: Command = {
   aliases: ['host ls', 'hosts'],
   group: 'Addresses',
   help: 'List the hypervisors, with or without an agent',
-  flags: viewFlags(HOSTS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).hosts.listAll(), HOSTS);
-    return 0;
-  },
+  ...listing(HOSTS, (client) => client.hosts.listAll()),
 };
 
 const get: Command = {

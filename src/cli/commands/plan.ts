@@ -8,7 +8,7 @@ import { confirmProposals, PLACEMENT_FLAGS, placementIn } from '../flags/realiza
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import { printable } from '../output/printable.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import { listing } from '../listing.ts';
 
 const FORMAT_FLAG = {
   name: 'format',
@@ -108,12 +108,7 @@ export const planList: Command = {
   aliases: ['plan ls', 'plans'],
   group: 'Networks',
   help: 'List saved plans',
-  flags: viewFlags(PLANS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).plans.list(), PLANS);
-    return 0;
-  },
+  ...listing(PLANS, (client) => client.plans.list()),
 };
 
 export const planShow: Command = {

@@ -6,8 +6,8 @@ import type { Command } from '../command.ts';
 import { EXIT_REFUSED } from '../exit.ts';
 import { missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
 import { messageCells } from '../views/network-columns.ts';
+import { listing } from '../listing.ts';
 
 const RECOMMENDATIONS: ListLayout<Recommendation> = {
   none: 'Nothing to recommend.',
@@ -25,12 +25,7 @@ export const recommendationList: Command = {
   aliases: ['recommend'],
   group: 'Networks',
   help: 'List ways to make better use of the address space',
-  flags: viewFlags(RECOMMENDATIONS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).recommendations.list(), RECOMMENDATIONS);
-    return 0;
-  },
+  ...listing(RECOMMENDATIONS, (client) => client.recommendations.list()),
 };
 
 export const recommendationPlan: Command = {

@@ -6,6 +6,7 @@ import type { Flag } from '../parse/flag.ts';
 import { defined, type Input, missingInputError } from '../parse/input.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { listing } from '../listing.ts';
 
 const OF_NETWORK = { group: 'Networks', operand: '<network>', operandCompletes: 'network' } as const;
 const DATE_FLAG: Flag = {
@@ -120,12 +121,7 @@ export const RENUMBER_COMMANDS: readonly Command[] = [
     words: 'renumber list',
     group: 'Networks',
     help: 'List renumberings',
-    flags: viewFlags(RENUMBERINGS.columns),
-    missingFolder: 'empty',
-    run: async ({ out, client }) => {
-      await out.list(await (await client()).renumberings.list(), RENUMBERINGS);
-      return 0;
-    },
+    ...listing(RENUMBERINGS, (client) => client.renumberings.list()),
   },
   command(
     { words: 'renumber show', help: 'Show the progress of a renumbering', examples: ['renumber show web'] },

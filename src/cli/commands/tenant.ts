@@ -12,7 +12,7 @@ import {
   REQUESTS_FLAG,
 } from '../flags/quota.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import { listing } from '../listing.ts';
 
 const TENANTS: ListLayout<Tenant> = {
   none: 'No tenants found.',
@@ -76,12 +76,7 @@ export const tenantList: Command = {
   aliases: ['tenant ls', 'tenants'],
   group: 'Service',
   help: 'List tenants with their VRFs, networks, and quotas',
-  flags: viewFlags(TENANTS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).tokens.tenants(), TENANTS);
-    return 0;
-  },
+  ...listing(TENANTS, (client) => client.tokens.tenants()),
 };
 
 export const tenantDelete: Command = {

@@ -17,7 +17,7 @@ import {
   REQUESTS_FLAG,
 } from '../flags/quota.ts';
 import type { ListLayout } from '../output/table.ts';
-import { viewFlags } from '../output/view.ts';
+import { listing } from '../listing.ts';
 
 const TOKENS: ListLayout<Token> = {
   none: "No tokens found: on the service's own machine, nobody needs one.",
@@ -108,12 +108,7 @@ export const tokenList: Command = {
   aliases: ['token ls', 'tokens'],
   group: 'Service',
   help: 'List tokens, without their secrets',
-  flags: viewFlags(TOKENS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).tokens.list(), TOKENS);
-    return 0;
-  },
+  ...listing(TOKENS, (client) => client.tokens.list()),
 };
 
 export const tokenRotate: Command = {

@@ -7,6 +7,7 @@ import { defined } from '../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../actions/remove.ts';
 import type { ListLayout } from '../output/table.ts';
 import { viewFlags } from '../output/view.ts';
+import { listing } from '../listing.ts';
 
 const WEBHOOKS: ListLayout<Webhook> = {
   none: 'No webhooks found.',
@@ -73,12 +74,7 @@ export const webhookList: Command = {
   aliases: ['webhook ls', 'webhooks'],
   group: 'Service',
   help: 'List webhooks and their last delivery error',
-  flags: viewFlags(WEBHOOKS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).webhooks.list(), WEBHOOKS);
-    return 0;
-  },
+  ...listing(WEBHOOKS, (client) => client.webhooks.list()),
 };
 
 export const webhookRemove: Command = {

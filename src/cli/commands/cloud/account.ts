@@ -7,7 +7,7 @@ import { METADATA_CHANGE_FLAGS, metadataChangesIn } from '../../flags/metadata.t
 import { defined } from '../../parse/input.ts';
 import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { viewFlags } from '../../output/view.ts';
+import { listing } from '../../listing.ts';
 
 const TEXTS = ['name', 'provider', 'external_id', 'description', 'platform', 'tier', 'environment'] as const;
 
@@ -73,13 +73,8 @@ export const accountList: Command = {
   aliases: ['account ls', 'accounts'],
   group: 'Networks',
   help: 'List accounts',
-  flags: viewFlags(ACCOUNTS.columns),
   examples: ['account list -o csv > accounts.csv'],
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).accounts.list(), ACCOUNTS);
-    return 0;
-  },
+  ...listing(ACCOUNTS, (client) => client.accounts.list()),
 };
 
 export const accountImport: Command = {

@@ -6,9 +6,9 @@ import { formatDetails } from '../../output/details.ts';
 import { defined, missingInputError } from '../../parse/input.ts';
 import type { ListLayout, OutputColumn } from '../../output/table.ts';
 import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
-import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
 import { CIDR_COLUMN } from '../../views/network-columns.ts';
+import { listing } from '../../listing.ts';
 
 // The commands that relate discovered resources to ippool's networks: links, mappings to VRFs, and rules.
 
@@ -75,12 +75,7 @@ const linkList: Command = {
   words: 'link list',
   group,
   help: 'List the links between networks and discovered resources',
-  flags: viewFlags(LINKS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).drift.links(), LINKS);
-    return 0;
-  },
+  ...listing(LINKS, (client) => client.drift.links()),
 };
 
 const linkAdd: Command = {
@@ -120,12 +115,7 @@ const mappingList: Command = {
   words: 'mapping list',
   group,
   help: 'List discovered networks and the VRFs that they map to',
-  flags: viewFlags(MAPPINGS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).drift.mappings(), MAPPINGS);
-    return 0;
-  },
+  ...listing(MAPPINGS, (client) => client.drift.mappings()),
 };
 
 const mappingSet: Command = {
@@ -167,12 +157,7 @@ const ruleList: Command = {
   words: 'rule list',
   group,
   help: 'List the drift rules in the order in which they apply',
-  flags: viewFlags(RULES.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).drift.rules(), RULES);
-    return 0;
-  },
+  ...listing(RULES, (client) => client.drift.rules()),
 };
 
 const ruleSet: Command = {

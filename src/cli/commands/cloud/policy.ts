@@ -6,8 +6,8 @@ import { formatDetails } from '../../output/details.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
-import { viewFlags } from '../../output/view.ts';
 import { futureProviderFlag } from '../../flags/provider-flag.ts';
+import { listing } from '../../listing.ts';
 
 const group = 'Discovery';
 
@@ -39,12 +39,7 @@ const policyList: Command = {
   aliases: ['policy ls'],
   group,
   help: 'List approval policies',
-  flags: viewFlags(POLICIES.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).proposals.policies(), POLICIES);
-    return 0;
-  },
+  ...listing(POLICIES, (client) => client.proposals.policies()),
 };
 
 const policySet: Command = {

@@ -3,7 +3,7 @@ import { minuteOf } from '../../views/allocation.ts';
 import type { Command } from '../../command.ts';
 import { defined, type Input, flagError } from '../../parse/input.ts';
 import type { ListLayout } from '../../output/table.ts';
-import { viewFlags } from '../../output/view.ts';
+import { listing } from '../../listing.ts';
 
 const FREEZES: ListLayout<Freeze> = {
   none: 'No provider is frozen.',
@@ -48,12 +48,7 @@ export const providerFreezes: Command = {
   words: 'provider freezes',
   group: 'Discovery',
   help: 'List frozen providers and the reasons',
-  flags: viewFlags(FREEZES.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).providers.freezes(), FREEZES);
-    return 0;
-  },
+  ...listing(FREEZES, (client) => client.providers.freezes()),
 };
 
 export const providerLimits: Command = {

@@ -6,7 +6,7 @@ import { IGNORE_FLAG, removeEach } from '../../actions/remove.ts';
 import type { ListLayout } from '../../output/table.ts';
 import { ApiError } from '../../../client/errors.ts';
 import { keptFacts, mergingOf, ONLY_GIVEN_FLAG } from '../../flags/lists.ts';
-import { viewFlags } from '../../output/view.ts';
+import { listing } from '../../listing.ts';
 
 const timeColumn = (name: string, head: string, rank: number, read: (provider: Provider) => string | null) => ({
   name,
@@ -119,12 +119,7 @@ export const providerList: Command = {
   aliases: ['provider ls', 'providers'],
   group: 'Discovery',
   help: 'List providers and the result of their last sync',
-  flags: viewFlags(PROVIDERS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).providers.list(), PROVIDERS);
-    return 0;
-  },
+  ...listing(PROVIDERS, (client) => client.providers.list()),
 };
 
 export const providerTypes: Command = {

@@ -6,6 +6,7 @@ import { CIDR_COLUMN, nameFirst, vlanColumnBy, VRF_COLUMN } from '../../views/ne
 import { readableCount } from '../../output/count.ts';
 import { roomStatsOf } from '../../../api/wording/room.ts';
 import { showingRoom } from '../../views/room-columns.ts';
+import { listing } from '../../listing.ts';
 
 const countsText = (counts: Readonly<Record<string, number>> = {}) =>
   Object.entries(counts)
@@ -35,12 +36,7 @@ export const jobList: Command = {
   aliases: ['jobs'],
   group: 'Service',
   help: 'List background jobs with their schedule and last result',
-  flags: viewFlags(JOBS.columns),
-  missingFolder: 'empty',
-  run: async ({ out, client }) => {
-    await out.list(await (await client()).jobs.list(), JOBS);
-    return 0;
-  },
+  ...listing(JOBS, (client) => client.jobs.list()),
 };
 
 export const jobRun: Command = {
