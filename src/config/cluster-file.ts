@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { PoolError } from '../base/errors.ts';
 import { isMissingFile, readSettingsJson } from './input-file.ts';
+import { isObject } from '../base/input/json.ts';
 
 export interface HostPort {
   readonly host: string;
@@ -61,7 +62,7 @@ export function readClusterFile(path: string): ClusterFile {
       : `${(cause as Error).message}. ${remedy}`;
     throw new PoolError('usage', text, { field: '--config' }, cause);
   }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
+  if (!isObject(parsed)) {
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: '--config' });
   }
   return checkClusterFile(parsed as Record<string, unknown>, (field) => `"${field}" in ${path}`);
@@ -216,7 +217,7 @@ export function memberClientAddress({
 }
 
 function membersOf(value: unknown, refuse: (rule: string) => PoolError): Record<string, string> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+  if (!isObject(value)) {
     throw refuse('must be an object such as {"1":"host1:5001"}');
   }
   const members: Record<string, string> = {};

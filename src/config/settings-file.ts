@@ -1,5 +1,5 @@
 import { PoolError } from '../base/errors.ts';
-import { readJson } from '../base/input/json.ts';
+import { isObject, readJson } from '../base/input/json.ts';
 import { readSettingsText } from './input-file.ts';
 import { SERVE_SETTINGS } from './settings.ts';
 
@@ -11,7 +11,7 @@ import { SERVE_SETTINGS } from './settings.ts';
  */
 export function readSettingsFile(path: string): Readonly<Record<string, unknown>> {
   const parsed = readJson(readSettingsText(path, 'config'), path);
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
+  if (!isObject(parsed)) {
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: 'config' });
   }
   const settings = Object.entries(parsed).filter(([key]) => !key.startsWith('//'));
