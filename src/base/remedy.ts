@@ -1,4 +1,5 @@
 import { shellWord } from './shell-quote.ts';
+import { DEFAULT_VRF } from './net/vrf.ts';
 
 /** What to do about a problem. The findings of `status`, `doctor`, `why`, `check`, and `verify` all have these fields. */
 export interface WithRemedy {
@@ -29,8 +30,8 @@ export function misspelledHostRemedy(meant = 'HOST'): string {
 }
 
 /** Returns the words that name a network in an advised command. */
-export function networkWordsOf(network: string, vrf: string | undefined): string {
-  return vrf === undefined ? shellWord(network) : `${shellWord(network)} --vrf ${shellWord(vrf)}`;
+export function networkWordsOf(network: string, vrf: string = DEFAULT_VRF): string {
+  return vrf === DEFAULT_VRF ? shellWord(network) : `${shellWord(network)} --vrf ${shellWord(vrf)}`;
 }
 
 /** An allocation whose address is to become the gateway. A text that is not set is empty. */

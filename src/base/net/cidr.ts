@@ -89,3 +89,8 @@ export function lengthAdvice(text: string): string | undefined {
   const [, address = ''] = /^(.{2,45})\/\d{1,3}$/.exec(text) ?? [];
   return parseAddress(address) ? `${text} has a prefix length: omit it, and write ${address}` : undefined;
 }
+
+/** Orders prefixes by family and address. In this order, each prefix is directly followed by the prefixes that it contains. */
+export function compareCidrs(a: Cidr, b: Cidr): number {
+  return a.family - b.family || Number(a.base - b.base) || a.prefixLength - b.prefixLength;
+}

@@ -138,7 +138,6 @@ function importClientOf(client: Client): ImportClient {
     networks: client.networks,
     allocations: client.allocations,
     hosts: client.hosts,
-    health: () => client.health(),
     import: async (request, options) => {
       // The service may have closed an idle connection while a large file was prepared. Node notices that only after a poll
       // for I/O, which comes between two turns of the event loop.

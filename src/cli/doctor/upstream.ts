@@ -6,7 +6,6 @@ import { defaultPidFile, findDnsmasq } from '../../features/hypervisors/dnsmasq/
 import { readOwnAddresses } from '../../base/linux/own-addresses.ts';
 import { parseAddress } from '../../base/net/address.ts';
 import { contains, enclosingNetwork } from '../../base/net/cidr.ts';
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf } from '../../base/remedy.ts';
 import { waitWhile } from '../../base/timing/retry.ts';
 import { isLoopback } from '../../config/setting-parsers.ts';
@@ -54,7 +53,7 @@ export async function checkUpstreams(binding: Binding): Promise<Diagnosis[]> {
     const servers = [...new Set(named)];
     const what = `${name}: guests get the DNS server ${servers.join(' or ')}, which does not answer`;
     const [network = 'NETWORK'] = networks.length === 1 ? networks : [];
-    const remedy = `if only this host cannot reach it, as with macvlan, use status --check --ignore resolver. Otherwise, start it, or run this where you are logged in: ippool network update ${networkWordsOf(network, vrf === DEFAULT_VRF ? undefined : vrf)} --dns-servers ADDRESS`;
+    const remedy = `if only this host cannot reach it, as with macvlan, use status --check --ignore resolver. Otherwise, start it, or run this where you are logged in: ippool network update ${networkWordsOf(network, vrf)} --dns-servers ADDRESS`;
     return (await areGone(servers)) ? [warning(ABOUT, what, remedy)] : [];
   }
 

@@ -1,6 +1,6 @@
 import { PoolError } from '../../base/errors.ts';
 import type { TableLayout } from '../../importer/columns/layout.ts';
-import type { ColumnChoice } from '../../importer/formats/columns.ts';
+import { type ColumnChoice, columnTitleOf } from '../../importer/formats/columns.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
 import type { InputTable } from '../../importer/formats/table.ts';
 import { commandLine } from '../advice/command-line.ts';
@@ -11,8 +11,8 @@ import type { Input } from '../parse/input.ts';
 /** Shows how the columns of a table are read, but only on a terminal. */
 export function showLayout(out: Output, { sheet }: InputTable, { columns }: TableLayout): void {
   if (out.isJson || out.stdout.isTTY !== true) return;
-  const read = columns.flatMap(({ heading, index, field }) =>
-    field === undefined ? [] : `${quotedExcerpt(heading || `#${index + 1}`)} as ${field}`,
+  const read = columns.flatMap((column) =>
+    column.field === undefined ? [] : `${quotedExcerpt(columnTitleOf(column))} as ${column.field}`,
   );
   out.note(oneLine(`Reading ${sheet === undefined ? '' : `sheet ${quotedExcerpt(sheet)}: `}${read.join(', ')}`));
 }

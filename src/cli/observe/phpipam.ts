@@ -11,7 +11,7 @@ import {
 } from '../../importer/formats/columns.ts';
 import { fileError, lineError, quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { networkIn, onOneLine, parseLooseMac } from '../../importer/formats/spelling.ts';
-import { type Cidr, contains, formatCidr } from '../../base/net/cidr.ts';
+import { type Cidr, compareCidrs, contains, formatCidr } from '../../base/net/cidr.ts';
 import { present } from '../../features/clouds/provider/present.ts';
 import { flagOf } from '../../importer/columns/cells.ts';
 import { checkChoices, type FileContent, tableNameOf, tablesOf, warnOfUnused } from '../../importer/rows/tables.ts';
@@ -155,9 +155,7 @@ function resourcesOf(network: PhpIpamRow['network'], rows: readonly PhpIpamRow[]
 /** `outermost` are the prefixes that contain others and are not contained in any. `innermost` are the prefixes that contain no others. */
 function splitNested(cidrs: readonly Cidr[]): { outermost: string[]; innermost: Set<string> } {
   // In this order, each prefix is followed directly by the prefixes that it contains.
-  const sorted = [...new Map(cidrs.map((cidr) => [formatCidr(cidr), cidr])).values()].sort(
-    (a, b) => a.family - b.family || Number(a.base - b.base) || a.prefixLength - b.prefixLength,
-  );
+  const sorted = [...new Map(cidrs.map((cidr) => [formatCidr(cidr), cidr])).values()].sort(compareCidrs);
   const outermost: Cidr[] = [];
   const innermost = new Set<string>();
   for (const [at, cidr] of sorted.entries()) {

@@ -1,4 +1,4 @@
-import { contains } from '../../base/net/cidr.ts';
+import { compareCidrs, contains } from '../../base/net/cidr.ts';
 import type { Network } from '../../core/pool/network/network.ts';
 import { isScattered } from '../../core/pool/network/scattered.ts';
 import { type CheckFinding, findingOf, subjectOf } from './finding.ts';
@@ -31,7 +31,6 @@ function overlapOf(network: Network, other: Network): CheckFinding {
   ]);
 }
 
-export function byAddress({ cidr: a }: Network, { cidr: b }: Network): number {
-  if (a.family !== b.family) return a.family - b.family;
-  return a.base === b.base ? a.prefixLength - b.prefixLength : a.base < b.base ? -1 : 1;
+export function byAddress(a: Network, b: Network): number {
+  return compareCidrs(a.cidr, b.cidr);
 }

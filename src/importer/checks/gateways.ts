@@ -1,5 +1,4 @@
 import { ApiError, type NetworkAllocation, Unreachable } from '../../client/client.ts';
-import { isObject } from '../../base/input/json.ts';
 import type { Mention } from '../formats/mentions.ts';
 import { addressIn } from '../formats/spelling.ts';
 import { formatAddress } from '../../base/net/address.ts';
@@ -67,10 +66,9 @@ export function gatewayFinder(rows: FileRows): (cidr: Cidr, line: number) => str
 
 /** The ranges of a file, and the addresses of its VMs. Any other row at a gateway is merely left out. */
 function ownedRangesOf({ allocations }: FileRows): Range[] {
-  return allocations.indexes().flatMap((index) => {
-    const row = allocations.at(index);
-    return requestedRangeOf(row) ?? (isObject(row) && row.vm_id ? parseRange(String(row.ip)) : undefined) ?? [];
-  });
+  return allocations.flatMap(
+    ({ row }) => requestedRangeOf(row) ?? (row.vm_id ? parseRange(String(row.ip)) : undefined) ?? [],
+  );
 }
 
 /** Says how to set each gateway, and notes in `rows` which of the file's addresses may be the router's. */
@@ -135,7 +133,7 @@ export async function adviseOnRouters({ routers }: FileRows, client: ImportClien
     try {
       const { id } = await client.networks.get(cidr, { vrf });
       if (await allocationOfRouter(client, id, router)) {
-        warn(routerAdviceOf(router, cidr, vrf === DEFAULT_VRF ? undefined : vrf));
+        warn(routerAdviceOf(router, cidr, vrf));
       }
     } catch (error) {
       // The file is imported, and the earlier warning has already said how to set the gateway.
@@ -167,11 +165,10 @@ function candidatesOf({ cidr, gateway }: GatewayGap): string[] {
 function rowsWith({ allocations }: FileRows, { refused, leftOut }: Totals, addresses: ReadonlySet<string>): Listed[] {
   const omitted = new Set([...refused, ...leftOut].flatMap(({ list, line }) => (list === 'allocations' ? line : [])));
   const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
-  return allocations.indexes().flatMap((index) => {
-    const row = allocations.at(index);
-    if (!isObject(row) || (row.end_ip ?? row.prefix) !== undefined || (row.count ?? 1) !== 1) return [];
+  return allocations.flatMap(({ line, row }) => {
+    if ((row.end_ip ?? row.prefix) !== undefined || (row.count ?? 1) !== 1) return [];
     const ip = addressIn(textOf(row.ip)) ?? '';
-    if (!addresses.has(ip) || omitted.has(allocations.lineOf(index))) return [];
+    if (!addresses.has(ip) || omitted.has(line)) return [];
     const { vrf, vm_id, hostname, description } = row;
     return { ip, vrf: textOf(vrf), vm_id: textOf(vm_id), hostname: textOf(hostname), description: textOf(description) };
   });

@@ -15,9 +15,8 @@ export async function markImportedNics(rows: FileRows, client: ImportClient): Pr
   const { allocations } = rows;
   const namesByVm = new Map<unknown, string[]>();
   let stored: StoredAllocations | undefined;
-  for (const index of allocations.indexes()) {
-    const row = allocations.at(index);
-    if (!isObject(row) || typeof row.nic !== 'string' || !mayBeFirstNic(row.nic)) continue;
+  for (const { index, row } of allocations.objects()) {
+    if (typeof row.nic !== 'string' || !mayBeFirstNic(row.nic)) continue;
     if (row.floating === true || row.allocated_at !== undefined) continue;
 
     const names = namesByVm.get(row.vm_id) ?? [];

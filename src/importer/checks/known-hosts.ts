@@ -1,7 +1,6 @@
 import { abbreviateNames } from '../../base/abbreviate.ts';
 import { ApiError } from '../../client/client.ts';
 import type { Warn } from '../../base/input/file-error.ts';
-import { isObject } from '../../base/input/json.ts';
 import { hostMeantBy } from '../../base/net/host-name.ts';
 import type { FileRows } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
@@ -14,9 +13,8 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
   const unknown = new Set<string>();
   const meanings = new Map<string, string | undefined>();
   let known: readonly string[] | undefined;
-  for (const index of allocations.indexes()) {
-    const row = allocations.at(index);
-    if (!isObject(row) || typeof row.host !== 'string') continue;
+  for (const { index, line, row } of allocations.objects()) {
+    if (typeof row.host !== 'string') continue;
 
     known ??= await registeredHosts(client);
     if (known.length === 0) return;
@@ -29,7 +27,7 @@ export async function matchHosts(rows: FileRows, client: ImportClient, warn: War
     } else {
       allocations.replace(index, { ...row, host });
       const reason = `the hypervisor ${row.host} is ${host} in ippool`;
-      if (!rows.seconds.has(index)) rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
+      if (!rows.seconds.has(index)) rows.noteChange(line, reason);
     }
   }
 

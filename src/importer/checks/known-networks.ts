@@ -55,7 +55,7 @@ export class KnownNetworks {
         stored || network.gateway !== undefined ? undefined : this.#gatewayOf(cidr, networks.lineOf(index));
       if (gateway === undefined) continue;
       if (this.#rows.vmGateways.has(gateway)) this.#addGap(network, gateway);
-      else networks.replace(index, { ...(networks.at(index) as object), gateway });
+      else networks.update(index, { gateway });
     }
   }
 
@@ -106,11 +106,8 @@ export class KnownNetworks {
     const isInNetwork = await this.#membership();
     /** The rows whose main address is in no known network, keyed by line and address family. */
     const outside = new Map<string, { index: number; row: Readonly<Record<string, unknown>> }>();
-    for (const index of allocations.indexes()) {
-      const line = allocations.lineOf(index);
-      const row = withAddressList.has(line) ? allocations.at(index) : undefined;
-      if (!isObject(row)) continue;
-      const address = parseAddress(String(row.ip));
+    for (const { index, line, row } of allocations.objects()) {
+      const address = withAddressList.has(line) && parseAddress(String(row.ip));
       if (!address) continue;
       const key = `${line} ${address.family}`;
       const isKnown = isInNetwork(address);
@@ -156,7 +153,7 @@ export class KnownNetworks {
   }
 
   #addGap({ cidr, vrf }: NetworkOfImport, gateway?: string): void {
-    this.#gaps.push({ cidr, vrf: vrf === DEFAULT_VRF ? undefined : String(vrf), gateway });
+    this.#gaps.push({ cidr, vrf: String(vrf), gateway });
   }
 
   /** Finds the addresses that the file shows, but that no row imports. Call it after the rows have been checked. */
@@ -175,18 +172,13 @@ export class KnownNetworks {
     if (rows.bareRanges.size === 0) return;
 
     const known = new Set((await this.#all()).map(({ cidr }) => formatCidr(cidr)));
-    const indexes = rows.allocations.indexes();
     const devices = joinSpans(
-      indexes.flatMap((index) => {
-        const row = rows.allocations.at(index);
-        return isObject(row) && row.end_ip === undefined ? (parseRange(String(row.ip)) ?? []) : [];
-      }),
+      rows.allocations.flatMap(({ row }) => (row.end_ip ? [] : (parseRange(String(row.ip)) ?? []))),
     );
 
-    for (const index of indexes) {
-      const line = rows.allocations.lineOf(index);
+    for (const { index, line, row } of rows.allocations.objects()) {
       const bare = rows.bareRanges.get(line);
-      const range = bare && requestedRangeOf(rows.allocations.at(index));
+      const range = bare && requestedRangeOf(row);
       if (!range) continue;
 
       // A range that takes most of a network crosses its middle, so that network is the smallest prefix around the range.
@@ -203,8 +195,7 @@ export class KnownNetworks {
 
       if (isMost && others <= 3n && !bare.isInUse) {
         const remedy = 'if all of its addresses are in use, give the row the status "reserved"';
-        rows.add('allocations', line, { skipped: `the range ${formatRange(range)} would take ${share}: ${remedy}` });
-        rows.allocations.remove(index);
+        rows.leaveOut('allocations', index, `the range ${formatRange(range)} would take ${share}: ${remedy}`);
       } else if (device ?? (isMost && bare.isDynamic && others < 13n)) {
         rows.noteInUse(line, range);
         rows.allocations.remove(index);

@@ -1,4 +1,3 @@
-import { isObject } from '../../base/input/json.ts';
 import { type Address, parseAddress } from '../../base/net/address.ts';
 import { type Cidr, contains, enclosingNetwork, formatCidr, overlaps, parseCidr } from '../../base/net/cidr.ts';
 import { plural } from '../../base/plural.ts';
@@ -41,13 +40,12 @@ export function implyChosen(rows: FileRows, networks: readonly string[]): void {
     .flatMap((text) => parseCidr(text) ?? [])
     .map((cidr) => ({ cidr, gateway: [...rows.gateways].find((ip) => isIn(cidr, parseAddress(ip))) }));
   const unused = new Set(chosen);
-  for (const index of rows.allocations.indexes()) {
-    const row = rows.allocations.at(index);
-    if (!isObject(row) || typeof row.ip !== 'string') continue;
+  for (const { line, row } of rows.allocations.objects()) {
+    if (typeof row.ip !== 'string') continue;
     const address = parseAddress(row.ip);
     const vrf = typeof row.vrf === 'string' ? row.vrf : undefined;
     for (const network of chosen.filter(({ cidr }) => isIn(cidr, address))) {
-      rows.imply({ ...network, vrf, line: rows.allocations.lineOf(index) });
+      rows.imply({ ...network, vrf, line });
       unused.delete(network);
     }
   }

@@ -21,7 +21,7 @@ export class RepeatedRows {
 
   /** Removes a refused row if it only repeats the name and address of an earlier row, and returns whether it does. */
   merge(index: number): boolean {
-    const { allocations, leftOut, changed, seconds } = this.#rows;
+    const { allocations } = this.#rows;
     const row = this.#at(index);
     const rivals = this.#index().get(addressOf(row)) ?? [];
     const first = rivals.find((each) => each < index && allocations.has(each) && repeats(row, this.#at(each)));
@@ -30,16 +30,10 @@ export class RepeatedRows {
     const earlier = this.#at(first);
     const added = COMPLETING.filter((field) => earlier[field] === undefined && row[field] !== undefined);
     allocations.replace(first, { ...earlier, ...Object.fromEntries(added.map((field) => [field, row[field]])) });
-    allocations.remove(index);
 
     const place = describePlace(this.#rows.placeOf(allocations.lineOf(first)));
     const reason = `it repeats ${place}${added.length === 0 ? '' : `, which gets its ${added.join(', ')}`}`;
-    const note = { list: 'allocations', line: allocations.lineOf(index) } as const;
-    if (seconds.has(index)) {
-      changed.push({ ...note, reason: `without its second address ${addressOf(row)}: ${reason}` });
-    } else {
-      leftOut.push({ ...note, reason });
-    }
+    this.#rows.leaveOut('allocations', index, reason);
     return true;
   }
 
@@ -53,8 +47,8 @@ export class RepeatedRows {
 
     const first = new Map<string, number>();
     this.#byAddress = new Map();
-    for (const index of this.#rows.allocations.indexes()) {
-      const address = addressOf(this.#at(index));
+    for (const { index, row } of this.#rows.allocations.objects()) {
+      const address = addressOf(row);
       const earliest = first.get(address);
       if (earliest === undefined) first.set(address, index);
       else if (this.#byAddress.has(address)) this.#byAddress.get(address)?.push(index);

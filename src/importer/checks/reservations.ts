@@ -2,7 +2,6 @@
 
 import { formatCidr } from '../../base/net/cidr.ts';
 import { formatRange, type Range } from '../../base/net/range.ts';
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf } from '../../base/remedy.ts';
 import { isForVms, isHostRange } from '../columns/bands.ts';
 import { isRange } from '../formats/mentions.ts';
@@ -132,7 +131,7 @@ function reserveAdviceOf(text: string, network: NetworkOfImport): string {
 }
 
 function wordsOf({ cidr, vrf }: NetworkOfImport): string {
-  return networkWordsOf(formatCidr(cidr), vrf === DEFAULT_VRF ? undefined : String(vrf));
+  return networkWordsOf(formatCidr(cidr), String(vrf));
 }
 
 /** Writes the notes on unused addresses into a file's rows. */

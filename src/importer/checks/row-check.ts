@@ -110,30 +110,23 @@ async function repair(
     expendable.has(field) || merged.includes(field) || (!options.isStrict && NEWER_SETTINGS.includes(field));
 
   const leaveOut = (reason: string) => {
-    const leftOut = { ...note, reason };
-    if (isSecond) rows.changed.push({ ...note, reason: `without its second address ${String(row.ip)}: ${reason}` });
-    else rows.leftOut.push(leftOut);
+    const leftOut = rows.leaveOut(list, index, reason);
     if (code === 'network_not_found') rows.withoutNetwork.add(leftOut);
-    rows[list].remove(index);
 
     // Its ends may be in two cells, where the search of the whole text would find only those.
     const range = list === 'allocations' ? requestedRangeOf(row) : undefined;
     if (range) rows.noteInUse(note.line, range);
   };
   const change = (reason: string, fields: object) => {
-    rows.changed.push({ ...note, reason: `${reason}: ${error}` });
+    rows.changed.push({ ...note, reason });
     rows[list].replace(index, { ...row, ...fields });
   };
 
   const ordinary = list === 'allocations' ? remedyOf(options, row, { field, code }) : undefined;
   if (ordinary) {
     const { reason, fields } = ordinary;
-    if (fields) {
-      rows.changed.push({ ...note, reason });
-      rows[list].replace(index, { ...row, ...fields });
-    } else {
-      leaveOut(reason);
-    }
+    if (fields) change(reason, fields);
+    else leaveOut(reason);
     return true;
   }
 
@@ -151,10 +144,10 @@ async function repair(
   if (role) {
     leaveOut(`${String(row.ip)} is the ${role}, which ippool never allocates`);
   } else if (isOptional && row[field] !== undefined && (isLenient || isExpendable)) {
-    change(`without ${field}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
+    change(`without ${field}: ${error}`, { [field]: undefined, ...(field === 'vm_id' && { nic: undefined }) });
   } else if (code === 'address_mismatch' && row.vm_id !== undefined && (isLenient || merged.includes('vm_id'))) {
     // The VM already has another address in this network. Import this address without its owner, because it is still in use.
-    change('without vm_id', { vm_id: undefined, nic: undefined });
+    change(`without vm_id: ${error}`, { vm_id: undefined, nic: undefined });
   } else if (!isLenient) {
     return false;
   } else if (list === 'allocations' && code === 'network_not_found' && typeof row.vrf === 'string') {
@@ -163,7 +156,10 @@ async function repair(
     if (row.vrf === DEFAULT_VRF) {
       rows[list].replace(index, { ...row, vrf: undefined });
     } else {
-      change(`without its VRF, which becomes the tag ${tag}`, { vrf: undefined, tags: [row.tags ?? [], tag].flat() });
+      change(`without its VRF, which becomes the tag ${tag}: ${error}`, {
+        vrf: undefined,
+        tags: [row.tags ?? [], tag].flat(),
+      });
     }
   } else {
     leaveOut(error);

@@ -2,7 +2,6 @@
 import { quotedExcerpt } from '../../base/input/file-error.ts';
 import { isObject } from '../../base/input/json.ts';
 import { isSameHostOrShortName } from '../../base/net/host-name.ts';
-import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { networkWordsOf } from '../../base/remedy.ts';
 import { foldVm } from '../../base/uuid.ts';
 import { userLabelsOf } from '../../core/own-labels.ts';
@@ -33,16 +32,11 @@ const MAX_NAMESAKES = 8;
 
 /** Call this after the service has accepted the rows. It also finds the lines that add no allocation. */
 export async function compareWithStored(rows: FileRows, client: ImportClient, networks: KnownNetworks): Promise<void> {
-  const { allocations } = rows;
   const stored = await StoredAllocations.read(rows, client);
   if (stored.isEmpty) return;
   const networksOf = await networks.finder();
-  const note = (index: number, reason: string) =>
-    rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
   function* matches() {
-    for (const index of allocations.indexes()) {
-      const sent = allocations.at(index);
-      if (!isObject(sent)) continue;
+    for (const { line, row: sent } of rows.allocations.objects()) {
       const row = asServiceReads(sent);
       const identity = identityOfRow(row);
       let around: readonly NetworkOfImport[] | undefined;
@@ -55,31 +49,31 @@ export async function compareWithStored(rows: FileRows, client: ImportClient, ne
           ? stored.with('vm_id', identity).filter((other) => isOfSameNic(row, other))
           : stored.with('ip', identity)
       ).find(({ network_id }) => isIn(({ id }) => id === network_id));
-      yield { index, row, identity, own, isOfVrfAndFamily };
+      yield { line, row, identity, own, isOfVrfAndFamily };
     }
   }
 
   /** The stored allocations that the file lists, or that a note has named. Neither kind is left behind. */
   const known = new Set<NetworkAllocation>();
   const adding = new Set<number>();
-  for (const { index, row, identity, own } of matches()) {
-    rows.existing.add(allocations.lineOf(index));
+  for (const { line, row, identity, own } of matches()) {
+    rows.existing.add(line);
     if (!own) {
-      adding.add(allocations.lineOf(index));
+      adding.add(line);
     } else {
       known.add(own);
-      for (const reason of replacementsOf({ ...row, mac: identity.mac }, own)) note(index, reason);
-      for (const reason of hostAndLeaseOf(row, own)) note(index, reason);
+      for (const reason of replacementsOf({ ...row, mac: identity.mac }, own)) rows.noteChange(line, reason);
+      for (const reason of hostAndLeaseOf(row, own)) rows.noteChange(line, reason);
     }
   }
   for (const line of adding) rows.existing.delete(line);
-  for (const { index, row, identity, own, isOfVrfAndFamily } of matches()) {
+  for (const { line, row, identity, own, isOfVrfAndFamily } of matches()) {
     for (const { subject, former, isNamesake } of formerOf(row, identity, own, stored)) {
       if (known.has(former) || !isOfVrfAndFamily(former)) continue;
       known.add(former);
-      const command = `ippool release ${addressWordsOf(former)}`;
+      const command = `ippool release ${networkWordsOf(former.ip, former.vrf)}`;
       const advice = isNamesake ? '' : `. If that is no longer in use, run ${command}`;
-      note(index, `${subject} also keeps the address ${former.ip}${advice}`);
+      rows.noteChange(line, `${subject} also keeps the address ${former.ip}${advice}`);
     }
   }
 }
@@ -133,12 +127,8 @@ function* hostAndLeaseOf(row: Row, stored: NetworkAllocation): Generator<string>
       yield `without its expiry: ${ip} stays permanent, because an import changes no lease`;
     }
   } else if (listed === undefined ? vm_id === null : listed !== Date.parse(expires_at)) {
-    yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool allocation renew ${addressWordsOf(stored)} --ttl TIME`;
+    yield `the lease of ${ip} still ends at ${expires_at}: to change that, run ippool allocation renew ${networkWordsOf(ip, stored.vrf)} --ttl TIME`;
   }
-}
-
-function addressWordsOf({ ip, vrf }: NetworkAllocation): string {
-  return networkWordsOf(ip, vrf === DEFAULT_VRF ? undefined : vrf);
 }
 
 function textsOf(value: unknown): string[] {

@@ -154,11 +154,9 @@ function* unappliedSettingsOf(
 
 /** Searches the whole text, apart from free rows, and from what only describes a network. */
 function* unaccountedIn(rows: FileRows): Generator<Mention> {
-  const settings = rows.networks.indexes().flatMap((index) => {
-    const row = rows.networks.at(index);
-    const text = isObject(row) ? JSON.stringify([row.cidr, row.gateway, row.ranges, row.excluded, row.pools]) : '';
-    return mentionsIn(rows.networks.lineOf(index), text);
-  });
+  const settings = rows.networks.flatMap(({ line, row }) =>
+    mentionsIn(line, JSON.stringify([row.cidr, row.gateway, row.ranges, row.excluded, row.pools])),
+  );
   const named = new Set(settings.map(({ range }) => formatRange(range)));
 
   // A range may have its ends in two cells. In any other line, the same address may be that of a device.
@@ -216,11 +214,7 @@ function isCovered({ family, first, last }: Range, spans: SpansByFamily): boolea
 
 /** Returns the addresses that the rows allocate, in all and by VRF, and the VRFs of the rows and of the file's networks. */
 function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOfImport[]) {
-  const vrfs = new Set<unknown>();
-  for (const index of networks.indexes()) {
-    const row = networks.at(index);
-    if (isObject(row)) vrfs.add(row.vrf ?? DEFAULT_VRF);
-  }
+  const vrfs = new Set<unknown>(networks.flatMap(({ row }) => [row.vrf ?? DEFAULT_VRF]));
 
   const byName = new SetMap<unknown, NetworkOfImport>();
   for (const network of known) {
@@ -229,17 +223,14 @@ function surveyOf({ allocations, networks }: FileRows, known: readonly NetworkOf
 
   const all: Record<Range['family'], Span[]> = { 4: [], 6: [] };
   const byVrf = new Map<unknown, typeof all & { lines: Span[] }>();
-  for (const index of allocations.indexes()) {
-    const row = allocations.at(index);
-    if (!isObject(row)) continue;
-
+  for (const { line: number, row } of allocations.objects()) {
     const range = requestedRangeOf(row) ?? parseRange(String(row.ip ?? row.ip_address));
     if (range) append(all[range.family], range);
 
     // A row without a VRF is in that of the network that it names.
     const network = row.network ?? row.network_id ?? row.cidr;
     const ofRow = row.vrf === undefined && network ? byName.get(network) : [{ vrf: row.vrf ?? DEFAULT_VRF }];
-    const line = BigInt(allocations.lineOf(index));
+    const line = BigInt(number);
     for (const { vrf } of ofRow) {
       vrfs.add(vrf);
       const own = byVrf.get(vrf) ?? { 4: [], 6: [], lines: [] };

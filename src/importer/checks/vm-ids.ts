@@ -1,6 +1,5 @@
 import { VM_ID } from '../../api/values/vm-id.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
-import { isObject } from '../../base/input/json.ts';
 import { nearestHostName } from '../../base/net/host-name.ts';
 import type { FileRows } from '../rows/file-rows.ts';
 import type { ImportClient } from '../requests/import-run.ts';
@@ -36,12 +35,12 @@ export async function deriveVmIds(rows: FileRows, client: ImportClient): Promise
     taken.add(id);
     ids.set(name, id);
   }
-  for (const { index, name, row } of vmRowsOf(rows)) {
+  for (const { index, line, name, row } of vmRowsOf(rows)) {
     const id = ids.get(name);
     if (id === undefined) continue;
     allocations.replace(index, { ...row, vm_id: id });
     const reason = `the VM ${quotedExcerpt(name)} gets the ID ${id}`;
-    if (!rows.seconds.has(index)) rows.changed.push({ list: 'allocations', line: allocations.lineOf(index), reason });
+    if (!rows.seconds.has(index)) rows.noteChange(line, reason);
   }
 }
 
@@ -65,9 +64,9 @@ export function nicNamer(rows: FileRows): (vm: unknown, mac: unknown) => string 
 }
 
 function* vmRowsOf({ allocations }: FileRows) {
-  for (const index of allocations.indexes()) {
-    const row = allocations.at(index);
-    if (isObject(row) && typeof row.vm_id === 'string') yield { index, name: row.vm_id, row };
+  for (const each of allocations.objects()) {
+    const name = each.row.vm_id;
+    if (typeof name === 'string') yield { ...each, name };
   }
 }
 

@@ -20,11 +20,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
   const stored = await StoredAllocations.read(rows, client);
   if (rows.withGuessedVm.size > 0) checkAgainstStored(rows, stored, await client.networks.list());
 
-  for (const index of allocations.indexes()) {
-    const row = allocations.at(index);
-    const line = allocations.lineOf(index);
-    if (!isObject(row)) continue;
-
+  for (const { index, line, row } of allocations.objects()) {
     const name = typeof row.vm_id === 'string' ? row.vm_id : '';
     const known = stored.ofRow(row);
     const change: Record<string, unknown> = {};
@@ -32,8 +28,7 @@ export async function completeVms(rows: FileRows, client: ImportClient): Promise
       change.hostname = nearestHostName(name);
     }
     if (withHypervisor.has(line)) {
-      const note = (reason: string) => rows.changed.push({ list: 'allocations', line, reason });
-      change.host = hypervisorOf(row, name, known, note);
+      change.host = hypervisorOf(row, name, known, (reason) => rows.noteChange(line, reason));
     }
 
     if (known && row.ip !== undefined) {

@@ -1,5 +1,5 @@
 import { PoolError } from '../../base/errors.ts';
-import type { ColumnChoice, InputColumn } from '../formats/columns.ts';
+import { type ColumnChoice, columnTitleOf, type InputColumn } from '../formats/columns.ts';
 import type { DateStyle } from '../formats/date.ts';
 import { parseCidr } from '../../base/net/cidr.ts';
 import { isVrfName, VRF_RULE } from '../../base/net/vrf.ts';
@@ -55,8 +55,8 @@ export function isMapped({ columns, vrfs, sheets }: ReadChoices): boolean {
 }
 
 /** The flag that gives a column a meaning, for messages. */
-export function mapFlag({ heading, index }: InputColumn, field: string): string {
-  return `--map ${shellQuoted(`${heading || `#${index + 1}`}=${field}`)}`;
+export function mapFlag(column: InputColumn, field: string): string {
+  return `--map ${shellQuoted(`${columnTitleOf(column)}=${field}`)}`;
 }
 
 export function choiceError(flag: string, rule: string): PoolError {

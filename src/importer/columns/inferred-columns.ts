@@ -3,6 +3,7 @@ import {
   type ColumnChoice,
   columnNameOf,
   ColumnReader,
+  columnTitleOf,
   headingKeyOf,
   type InputColumn,
   isChoiceOf,
@@ -11,7 +12,7 @@ import {
 import { fileError, quotedExcerpt } from '../../base/input/file-error.ts';
 import { hasAddress, networkIn, onOneLine, rangeIn } from '../formats/spelling.ts';
 import type { InputRow } from '../formats/table.ts';
-import { formatCidr, lastAddress } from '../../base/net/cidr.ts';
+import { formatCidr, sizeOf } from '../../base/net/cidr.ts';
 import { judgeAddresses } from './address-columns.ts';
 import { cidrOf, rangeTextOf } from './cells.ts';
 import { evidenceOf, headingWordsOf, namesAddresses, type TableReading, type Verdict } from './column-evidence.ts';
@@ -119,7 +120,7 @@ function refuseLostLists(columns: readonly InputColumn[], sample: readonly Input
 function ambiguityError({ header, sample }: TableSample, readings: readonly string[], file: string): PoolError {
   const columns = header.cells.flatMap((heading, index) => {
     const value = sample.find(({ cells }) => cells[index])?.cells[index] ?? '';
-    return heading + value === '' ? [] : `${heading || `#${index + 1}`}: ${quotedExcerpt(value)}`;
+    return heading + value === '' ? [] : `${columnTitleOf({ heading, index })}: ${quotedExcerpt(value)}`;
   });
   const indented = (text: string) => `  ${onOneLine(text)}`;
   const lines = [
@@ -184,7 +185,7 @@ function isSubnetPlan(rows: readonly InputRow[], reader: ColumnReader, isInUse: 
     const cidr = networkIn(cidrOf(values) ?? '');
     const range = cidr && rangeIn(rangeTextOf(values.ip, values.end_ip) ?? '', cidr);
     if (!cidr || !range) return [];
-    const size = lastAddress(cidr) - cidr.base + 1n;
+    const size = sizeOf(cidr);
     // A range may leave out an eighth of the network, plus 3 addresses: in a small network, the first address, the gateway, and the
     // broadcast address alone are more than an eighth.
     const isNearlyAll = size - (range.last - range.first + 1n) <= size / 8n + 3n;

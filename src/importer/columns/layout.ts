@@ -2,6 +2,7 @@ import { establishedNamesOf } from '../../api/unknown-names/established-names.ts
 import { suggestionFor } from '../../api/unknown-names/suggestion.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
 import {
+  asFieldName,
   type ColumnChoice,
   headingCounter,
   headingKeyOf,
@@ -195,7 +196,7 @@ export function possibleVmColumnsOf({
   const mayNameVm = (heading: string) =>
     suggestionFor(heading, ['vm_id'], () => false) !== undefined && !(names && /owne[dr]/.test(heading));
   const isUnused = ({ field, isChosen, isJudged }: InputColumn) => field === undefined && !isChosen && !isJudged;
-  return { names, other: columns.find((column) => isUnused(column) && mayNameVm(plainOf(column.heading))) };
+  return { names, other: columns.find((column) => isUnused(column) && mayNameVm(asFieldName(column.heading))) };
 }
 
 /**
@@ -250,7 +251,7 @@ function refuseTypos(
   const isPresent = (name: string) => columns.some(({ field }) => field === name);
   const problems: string[] = [];
   for (const { heading, field, isChosen, isJudged } of columns) {
-    const name = plainOf(heading);
+    const name = asFieldName(heading);
     const suggestion =
       field === undefined && !isChosen && !isJudged ? suggestionFor(name, known, isPresent) : undefined;
     // A row is complete without `gateway`, `floating`, and the newer fields (see api/unknown-names/established-names.ts), so a heading that resembles one
@@ -260,8 +261,4 @@ function refuseTypos(
     problems.push(`has the unknown column ${name} (did you mean ${suggestion}?): ${remedy}`);
   }
   if (problems.length > 0) throw fileError(file, problems.slice(0, 20).join('. It also '));
-}
-
-function plainOf(heading: string): string {
-  return heading.toLowerCase().replaceAll(/[\s-]+/g, '_');
 }

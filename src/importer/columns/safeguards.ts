@@ -11,6 +11,7 @@
 import type { Network } from '../../client/client.ts';
 import {
   type ColumnChoice,
+  columnTitleOf,
   type Fields,
   headingKeyOf,
   IGNORE,
@@ -18,7 +19,6 @@ import {
   isChoiceOf,
 } from '../formats/columns.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
-import { isObject } from '../../base/input/json.ts';
 import { isPlaceholder } from '../formats/placeholder.ts';
 import { addressesWithin, networkIn } from '../formats/spelling.ts';
 import type { InputRow } from '../formats/table.ts';
@@ -46,13 +46,17 @@ export type HasOwnAddress = (cell: string, row: number) => boolean;
  * address counts.
  */
 export function hasOwnAddress(cell: string, network: string | undefined, networks: readonly KnownNetwork[]): boolean {
-  const named = networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === network));
+  const named = networksNamed(network, networks);
   const cidrs = [networkIn(network ?? '') ?? named.flatMap(({ cidr }) => parseCidr(cidr) ?? [])].flat();
   const shared = [...named.map(({ gateway }) => gateway), ...cidrs.map((it) => formatAddress(it.family, it.base))];
   return addressesWithin(cell).some((ip) => {
     const address = parseAddress(ip);
     return !shared.includes(ip) && (cidrs.length === 0 || cidrs.some((cidr) => address && contains(cidr, address)));
   });
+}
+
+function networksNamed<Known extends KnownNetwork>(text: unknown, networks: readonly Known[]): Known[] {
+  return networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === text));
 }
 
 /** The network that a row names. */
@@ -102,7 +106,7 @@ export class Safeguards {
       // Keep `localhost` as the name of a hypervisor, because a hypervisor without a host name registers under it.
       if (cell === undefined || !isPlaceholder(cell) || (field === 'host' && cell.startsWith('localhost'))) continue;
       const reason = `without the ${noun} ${quotedExcerpt(cell)}, which is a placeholder`;
-      this.#options.rows.changed.push({ list: 'allocations', line, reason });
+      this.#options.rows.noteChange(line, reason);
       // A row marked `reserved` or `unknown` must not look free to --skip-unnamed.
       const added = FREE.test(cell) || Object.keys(values).length === 1 ? {} : { status: 'used' };
       left = { ...added, ...Object.fromEntries(Object.entries(left).filter(([name]) => name !== field)) };
@@ -128,7 +132,7 @@ export class Safeguards {
     });
     if (!unread) return;
     const name = values.vm_id ?? values.hostname ?? 'it';
-    const problem = `${name} would get a new address, but has one under ${quotedExcerpt(unread.heading || `#${unread.index + 1}`)}`;
+    const problem = `${name} would get a new address, but has one under ${quotedExcerpt(columnTitleOf(unread))}`;
     rows.refuse(line, 'ip', `${problem}: add ${mapFlag(unread, 'ip')} or ${mapFlag(unread, IGNORE)}`);
   }
 
@@ -166,10 +170,8 @@ export class Safeguards {
 export function checkAgainstStored(rows: FileRows, stored: StoredAllocations, networks: readonly Network[]): void {
   const suspects = new Map<number, { readonly vm_id: string; readonly problem: string }>();
   const recognized = new Set<string>();
-  for (const index of rows.allocations.indexes()) {
-    const row = rows.allocations.at(index);
-    const line = rows.allocations.lineOf(index);
-    if (!isObject(row) || typeof row.vm_id !== 'string') continue;
+  for (const { line, row } of rows.allocations.objects()) {
+    if (typeof row.vm_id !== 'string') continue;
     const { vm_id, host, ip, mac } = row;
     const own = stored.ofVm(vm_id, row.vrf ?? vrfOfNetwork(row.network ?? row.cidr, networks));
     if ((ip ?? mac) === undefined || own.some((each) => each.ip === ip || each.mac === mac)) recognized.add(vm_id);
@@ -186,7 +188,7 @@ export function checkAgainstStored(rows: FileRows, stored: StoredAllocations, ne
 
 /** Returns the VRF of the network that a row names, if only one VRF has it. The same ID in another VRF is another VM. */
 function vrfOfNetwork(text: unknown, networks: readonly Network[]): string | undefined {
-  const named = text ? networks.filter(({ id, name, cidr }) => [id, name, cidr].some((each) => each === text)) : [];
+  const named = text ? networksNamed(text, networks) : [];
   return named.length === 1 ? named[0]?.vrf : undefined;
 }
 

@@ -7,6 +7,7 @@ import { formatAddress } from '../../base/net/address.ts';
 import { type Cidr, formatCidr, overlaps } from '../../base/net/cidr.ts';
 import { endsBelowDynamic, saysDynamic } from './bands.ts';
 import type { ImpliedNetwork } from '../rows/file-rows.ts';
+import { routerInside } from '../formats/hosts/static-hosts.ts';
 
 /** A network of a title. It is added only if it contains the address of a row. */
 export type TitledNetwork = Pick<ImpliedNetwork, 'cidr' | 'gateway' | 'isTentative'>;
@@ -52,7 +53,7 @@ export function titledNetworksOf(
   const gateways = after('gateway|router|\\bgw').flatMap((each) => addressIn(each) ?? []);
   const own = (all.length > 1 ? chosenAmong(lines) : all).map((cidr) => ({
     cidr,
-    gateway: gateways.find((ip) => networkIn(`${ip}/${cidr.prefixLength}`)?.base === cidr.base),
+    gateway: routerInside(cidr, gateways),
     isTentative: all.length > 1,
   }));
   const inherited = earlier.filter(({ cidr }) => isNarrow(cidr) && !own.some((each) => overlaps(each.cidr, cidr)));

@@ -43,6 +43,16 @@ export function headingKeyOf(heading: string): string {
     .replaceAll(/[^\p{L}\p{N}]/gu, '');
 }
 
+/** Spells a heading as ippool spells its fields: `Host Name` becomes `host_name`. */
+export function asFieldName(heading: string): string {
+  return heading.toLowerCase().replaceAll(/[\s-]+/g, '_');
+}
+
+/** The heading of a column, or its position if it has none, for messages. */
+export function columnTitleOf({ heading, index }: Pick<InputColumn, 'heading' | 'index'>): string {
+  return heading || `#${index + 1}`;
+}
+
 /** The name by which a choice refers to a column: its heading if that is unique, and otherwise its position. */
 export function columnNameOf({ cells }: InputRow, index: number): string {
   const heading = cells[index] ?? '';
@@ -158,7 +168,7 @@ export class ColumnReader {
     return this.#columns
       .filter(({ field, isChosen, isJudged }) => field === undefined && !isChosen && !isJudged)
       .filter(({ heading, index }) => heading !== '' || this.#filled.has(index))
-      .map(({ heading, index }) => heading.toLowerCase().replaceAll(/[\s-]+/g, '_') || `#${index + 1}`);
+      .map((column) => asFieldName(columnTitleOf(column)));
   }
 
   /** The columns that contain addresses but were left out, except those that the user chose to ignore. */

@@ -63,10 +63,9 @@ export function reservationBatchesOf(rows: FileRows): ImportBatch[] {
 
 function networksFor({ networks, reservations }: FileRows, some: readonly number[]): number[] {
   const needed = new Set(some.map((index) => (reservations.at(index) as { network: string }).network));
-  return networks.indexes().filter((index) => {
-    const row = networks.at(index);
-    const cidr = isObject(row) ? parseCidr(String(row.cidr)) : undefined;
-    return cidr !== undefined && needed.has(formatCidr(cidr));
+  return networks.flatMap(({ index, row }) => {
+    const cidr = parseCidr(String(row.cidr));
+    return cidr && needed.has(formatCidr(cidr)) ? index : [];
   });
 }
 

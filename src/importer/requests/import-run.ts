@@ -4,7 +4,7 @@ import type { ImportPart } from './parts.ts';
 import { Totals } from './totals.ts';
 
 /** The calls that an import makes. */
-export type ImportClient = Pick<Client, 'import' | 'health' | 'networks' | 'allocations' | 'hosts'>;
+export type ImportClient = Pick<Client, 'import' | 'networks' | 'allocations' | 'hosts'>;
 
 /** Returns a client whose imports accept addresses in reservations for nobody in particular. */
 export function withReservationsOpen(client: ImportClient): ImportClient {
@@ -13,7 +13,6 @@ export function withReservationsOpen(client: ImportClient): ImportClient {
     networks,
     allocations,
     hosts,
-    health: () => client.health(),
     import: (request, options) => client.import({ ...request, in_reservation: true }, options),
   };
 }

@@ -180,6 +180,23 @@ export class FileRows {
     }
   }
 
+  noteChange(line: number, reason: string): void {
+    this.changed.push({ list: 'allocations', line, reason });
+  }
+
+  /** Removes a row, and notes why. A row that loses only its second address counts as changed. */
+  leaveOut(list: RowListName, index: number, reason: string): RowNote {
+    const note = { list, line: this[list].lineOf(index), reason };
+    if (list === 'allocations' && this.seconds.has(index)) {
+      const { ip } = this.allocations.at(index) as { ip: string };
+      this.noteChange(note.line, `without its second address ${ip}: ${reason}`);
+    } else {
+      this.leftOut.push(note);
+    }
+    this[list].remove(index);
+    return note;
+  }
+
   noteInUse(line: number, range: Range): Mention {
     const mention = { line, range, text: '' };
     this.inUse.push(mention);
@@ -199,9 +216,7 @@ export class FileRows {
   /** Leaves out the rows that would otherwise stop the import as unsafe. */
   leaveOutUnsafe(): void {
     const lines = new Set(this.unsafe.map(({ line }) => line));
-    for (const index of this.allocations.indexes()) {
-      if (lines.has(this.allocations.lineOf(index))) this.allocations.remove(index);
-    }
+    for (const { index, line } of this.allocations.objects()) if (lines.has(line)) this.allocations.remove(index);
     for (const { list, line, reason } of this.unsafe.splice(0)) this.leftOut.push({ list, line, reason });
   }
 
@@ -210,7 +225,7 @@ export class FileRows {
     if ('item' in row) {
       this.#waitingSeconds.add(line, row.item);
     } else if ('invalid' in row) {
-      this.changed.push({ list: 'allocations', line, reason: `without its second address: ${row.invalid}` });
+      this.noteChange(line, `without its second address: ${row.invalid}`);
       for (const range of row.used ?? []) this.noteInUse(line, range);
     }
   }
@@ -218,8 +233,8 @@ export class FileRows {
   /** Adds the second addresses after all first addresses, so that an address that is also another row's first address goes to that row. */
   appendSeconds(): void {
     const waiting = this.#waitingSeconds;
-    for (const index of waiting.indexes()) {
-      this.seconds.add(this.allocations.add(waiting.lineOf(index), waiting.at(index)));
+    for (const { index, line, row } of waiting.objects()) {
+      this.seconds.add(this.allocations.add(line, row));
       waiting.remove(index);
     }
   }

@@ -2,7 +2,7 @@ import { type Fields, headingKeyOf } from '../formats/columns.ts';
 import { quotedExcerpt } from '../../base/input/file-error.ts';
 import { addressIn, hasAddress, networkIn, rangeIn } from '../formats/spelling.ts';
 import { BITS } from '../../base/net/address.ts';
-import { type Cidr, contains, formatCidr, lastAddress, parseCidr } from '../../base/net/cidr.ts';
+import { compareCidrs, contains, formatCidr, lastAddress, parseCidr } from '../../base/net/cidr.ts';
 import { formatRange } from '../../base/net/range.ts';
 import { DEFAULT_VRF } from '../../base/net/vrf.ts';
 import { cidrOf, commonOf, FREE, rangeTextOf, vlanIn } from '../columns/cells.ts';
@@ -133,8 +133,4 @@ function nest(rows: readonly { row: Converted; readonly isPool: boolean }[]): vo
     }
     outer = block;
   }
-}
-
-function compareCidrs(a: Cidr, b: Cidr): number {
-  return a.family - b.family || Number(a.base - b.base) || a.prefixLength - b.prefixLength;
 }

@@ -1,3 +1,11 @@
+import { isObject } from '../../base/input/json.ts';
+
+export interface ListedRow {
+  readonly index: number;
+  readonly line: number;
+  readonly row: Readonly<Record<string, unknown>>;
+}
+
 /**
  * The rows of a file as requests, with their line numbers. They are kept as JSON in one buffer outside the JavaScript heap, because a
  * million objects would not fit into the heap together with the state of a data folder.
@@ -44,6 +52,23 @@ export class RowList {
 
   indexes(): number[] {
     return [...this.#sizes.keys()].filter((index) => this.has(index));
+  }
+
+  /** Yields the rows that are objects. A JSON file may have other values, which the service refuses. */
+  *objects(): Generator<ListedRow> {
+    for (const index of this.indexes()) {
+      const row = this.at(index);
+      if (isObject(row)) yield { index, line: this.lineOf(index), row };
+    }
+  }
+
+  flatMap<T>(convert: (each: ListedRow) => T | readonly T[]): T[] {
+    return Array.from(this.objects(), convert).flat() as T[];
+  }
+
+  /** Changes some fields of a row. */
+  update(index: number, fields: object): void {
+    this.replace(index, { ...(this.at(index) as object), ...fields });
   }
 
   at(index: number): unknown {

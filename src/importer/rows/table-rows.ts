@@ -1,6 +1,6 @@
 import { VM_ID } from '../../api/values/vm-id.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
-import { ColumnReader, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
+import { ColumnReader, columnTitleOf, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
 import { quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
 import { mentionsIn } from '../formats/mentions.ts';
 import { addressIn, hasAddress, networkIn } from '../formats/spelling.ts';
@@ -379,7 +379,7 @@ function startSection(
 
 /** If two flags name one column, the first wins, so a column that the user has mapped needs its flag replaced. */
 function vmColumnAdvice(column: InputColumn): string {
-  const advice = `If the column ${column.heading || `#${column.index + 1}`} has the IDs of VMs, add ${mapFlag(column, 'vm_id')}`;
+  const advice = `If the column ${columnTitleOf(column)} has the IDs of VMs, add ${mapFlag(column, 'vm_id')}`;
   return column.isChosen ? `${advice} instead` : advice;
 }
 
@@ -397,7 +397,7 @@ function withoutAddress(values: Fields, hasIps: boolean): Converted | undefined 
 }
 
 function unreadAddresses(column: InputColumn, { list, columns }: TableLayout, sample: readonly InputRow[]): string {
-  const name = quotedExcerpt(column.heading || `#${column.index + 1}`);
+  const name = quotedExcerpt(columnTitleOf(column));
   if (column.isJudged) {
     return `the column ${name} is not imported, because its addresses are not those of the listed machines`;
   }
@@ -438,7 +438,7 @@ function adviceBesideNetworks(
   const alternative = hasSingles
     ? RANGE_ENDS_REMEDY
     : `if ippool may allocate only these, add ${mapFlag(column, 'ranges')}`;
-  return `They count as in use; ${alternative}`;
+  return `Unless they are for VMs, they count as in use; ${alternative}`;
 }
 
 function readAsPlan({ columns }: TableLayout): string {

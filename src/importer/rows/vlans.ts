@@ -25,13 +25,13 @@ export function assignVlans(rows: FileRows, known: readonly NetworkOfImport[], w
       .slice(0, 2)
       .map(([each, line]) => `${quotedExcerpt(String(each))} in ${describePlace(rows.placeOf(line))}`)
       .join(' and ');
-    const where = networkWordsOf(cidr, vrf === DEFAULT_VRF ? undefined : String(vrf));
+    const where = networkWordsOf(cidr, String(vrf));
     const remedy = (value: number | string) => `set it with ippool network update ${where} --vlan ${value}`;
     if (lines.size > 1 || typeof vlan !== 'number') {
       const problem = lines.size > 1 ? `its rows name both ${named}` : `${named} is not a number from 1 to ${MAX_VLAN}`;
       warn(`The VLAN of ${cidr} is not imported, because ${problem}: ${remedy('NUMBER')}`);
     } else if (index !== undefined && network.vlan === undefined) {
-      rows.networks.replace(index, { ...(rows.networks.at(index) as object), vlan });
+      rows.networks.update(index, { vlan });
     } else if (network.vlan !== vlan) {
       warn(`The VLAN ${named} is not that of the ${id === undefined ? 'listed' : 'existing'} network: ${remedy(vlan)}`);
     }

@@ -1,7 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import { labelFieldFor } from '../../importer/columns/label-columns.ts';
 import { MAPPABLE_FIELDS } from '../../importer/columns/layout.ts';
-import { type ColumnChoice, columnNameOf, IGNORE, isChoiceOf } from '../../importer/formats/columns.ts';
+import { type ColumnChoice, columnNameOf, columnTitleOf, IGNORE, isChoiceOf } from '../../importer/formats/columns.ts';
 import type { InputRow } from '../../importer/formats/table.ts';
 import { amount } from '../parts.tsx';
 import type { Understood } from './preview.ts';
@@ -50,7 +50,7 @@ export function ImportColumns({ understood, choices, onChange }: ColumnsProps) {
 
           const chosen = choices.find((choice) => isChoiceOf(choice, heading, index))?.field;
           const field = layout ? (layout.columns[index]?.field ?? IGNORE) : (chosen ?? '');
-          const name = heading || `#${index + 1}`;
+          const name = columnTitleOf({ heading, index });
           return (
             <tr key={index} class={field === IGNORE ? 'ignored' : ''}>
               <td class="text">{name}</td>

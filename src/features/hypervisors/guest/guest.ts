@@ -123,7 +123,7 @@ export function guestOf(vm: GuestVm, { nic, family }: Selection, warn: WarnAbout
 /** Says how to give a NIC a MAC. One address is enough, because the NIC's other addresses then count as having that MAC. */
 export function macAdviceFor([address]: readonly Pick<ConfiguredAddress, 'ip' | 'vrf'>[]): string {
   const { ip = 'IP', vrf = DEFAULT_VRF } = address ?? {};
-  const place = networkWordsOf(ip, vrf === DEFAULT_VRF ? undefined : vrf);
+  const place = networkWordsOf(ip, vrf);
   return `To set its MAC and keep its address, run: ippool allocation edit ${place} --mac MAC (or --mac auto)`;
 }
 

@@ -5,6 +5,7 @@ import { type Realms, severalRealmsError } from '../../../core/engine/scope/real
 import type { LocatedAllocation } from '../../../core/pool/allocation/located-allocation.ts';
 import { isFixedAddress, type Replaced } from './replacer.ts';
 import { isSameAllocation, shareNetwork, type Vm, type VmNic } from './vm.ts';
+import { hasIp } from '../../../core/allocations/vm-choice.ts';
 
 export interface NicEdit {
   /** The name, the MAC, or an address of the NIC. It may be omitted if only one NIC can be meant. */
@@ -74,7 +75,7 @@ export function newAddressesOf(
       addresses.set(old, { ip, field });
     }
   }
-  return new Map([...addresses].filter(([old, { ip }]) => !isAt(old, ip)));
+  return new Map([...addresses].filter(([old, { ip }]) => !hasIp(old, ip)));
 }
 
 /** Refuses a new address that has a different fixed MAC, if its NIC has other addresses, which would keep the old MAC. */
@@ -96,7 +97,7 @@ function nicsMeantBy({ nic, mac, ips, path }: NicEdit, vm: Vm, all: readonly Loc
   const has = ({ addresses }: VmNic, text: string) =>
     addresses.some(
       (each) =>
-        each.allocation.nic === text || each.allocation.attributes.mac === text.toLowerCase() || isAt(each, text),
+        each.allocation.nic === text || each.allocation.attributes.mac === text.toLowerCase() || hasIp(each, text),
     );
   const named = vm.nics.filter((each) => has(each, nic));
   if (named.length > 0) return named;
@@ -117,7 +118,7 @@ function predecessorOf(
   const ofNic = allocationsOf(nicsMeantBy(edit, vm, all), all);
   const near = ofNic.filter(({ network }) => network.offsetOf(ip) !== undefined);
   // A NIC may have a list of addresses in one network, named `eth0`, `eth0#1`, and so on.
-  const named = near.filter((each) => each.allocation.nic === edit.nic || isAt(each, edit.nic ?? ''));
+  const named = near.filter((each) => each.allocation.nic === edit.nic || hasIp(each, edit.nic ?? ''));
   const meant = named.length > 0 ? named : near;
   const candidates = meant.some(isFixedAddress) ? meant.filter(isFixedAddress) : meant;
 
@@ -139,10 +140,6 @@ function predecessorOf(
 function allocationsOf(nics: readonly VmNic[], all: readonly LocatedAllocation[]): LocatedAllocation[] {
   const addresses = nics.flatMap((nic) => nic.addresses);
   return all.filter((located) => addresses.some((each) => isSameAllocation(each, located)));
-}
-
-function isAt({ network, allocation }: LocatedAllocation, ip: string): boolean {
-  return network.offsetOf(ip) === allocation.offset;
 }
 
 function namesOf(all: readonly LocatedAllocation[]): string {

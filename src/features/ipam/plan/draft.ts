@@ -12,7 +12,7 @@
 
 import { mapStepwise, type Steps } from '../../../base/collections/steps.ts';
 import { PoolError } from '../../../base/errors.ts';
-import { type Cidr, sizeOf } from '../../../base/net/cidr.ts';
+import { compareCidrs, sizeOf } from '../../../base/net/cidr.ts';
 import { decideAddContainer } from '../../../core/pool/decide/container.ts';
 import { gatewayOrDefault } from '../../../core/pool/decide/default-gateway.ts';
 import { decideAddNetwork } from '../../../core/pool/decide/network.ts';
@@ -69,7 +69,8 @@ export function* draft(options: DraftOptions): Steps<PlanDraft> {
   const { placed, unplaced, shortages, existing } = yield* layOutPlan(options);
 
   const names = new Set<string>();
-  const sorted = placed.toSorted((a, b) => byAddress(a.cidr, b.cidr));
+  // A container is placed before a network with the same CIDR, and the stable sort keeps it first.
+  const sorted = placed.toSorted((a, b) => compareCidrs(a.cidr, b.cidr));
   const blocks = yield* mapStepwise(sorted, BLOCK, ({ requirement, cidr, within }): DraftBlock => {
     const { ref, parent, priority, kind, name, settings, subnet, minHosts } = requirement;
     const isSized = minHosts !== undefined && (requirement.cidr ?? requirement.prefixLength) === undefined;
@@ -99,12 +100,6 @@ export function* draft(options: DraftOptions): Steps<PlanDraft> {
 /** The time slicer's cost of building the event for one block; see {@link Steps}. */
 const BLOCK = 80;
 const NOBODY: Origin = { at: 0, actor: '', request_id: '' };
-
-/** A container and a network with the same CIDR compare as equal. The container was placed first, so the stable sort keeps it first. */
-function byAddress(a: Cidr, b: Cidr): number {
-  if (a.base === b.base) return a.prefixLength - b.prefixLength;
-  return a.base < b.base ? -1 : 1;
-}
 
 function duplicateError(ref: string, name: string): PoolError {
   const text = `name of the requirement ${ref} is invalid: the name ${name} is already used by another requirement`;
