@@ -28,7 +28,7 @@ describe('the import page', () => {
   it("the console's import page explains an unsupported file, an ignored column of addresses, and a file with no usable row", async (t) => {
     const { page, choose, shows, importButton } = await start(t);
     await choose('zone.txt', fixture('11-zone.txt'));
-    await shows('zone.txt has no table with a column of addresses');
+    await shows('zone.txt is a DNS zone');
     await choose('hosts.json', '[1,]');
     await shows('hosts.json is not valid JSON: remove the comma before ]');
     await choose('hosts.csv', 'IP,iLO\n10.6.0.5,10.6.0.105');

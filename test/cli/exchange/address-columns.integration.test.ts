@@ -47,7 +47,6 @@ describe('ippool import of a subnet plan', () => {
   for (const [what, rows, held, ...flags] of [
     ['a small range', '10.7.0.0/24,10.7.0.10-19,Printers', ['10.7.0.10 10.7.0.19']],
     ['the upper part of a network', '10.7.0.0/24,10.7.0.50-250,VPN clients', ['10.7.0.50 10.7.0.250']],
-    ['a range for DHCP', '10.7.0.0/24,10.7.0.2-254,DHCP', ['10.7.0.2 10.7.0.254']],
     [
       'a range in a column that --map assigns to the field "ip"',
       '10.7.0.0/24,10.7.0.2-254,',
@@ -73,10 +72,19 @@ describe('ippool import of a subnet plan', () => {
     'Subnet,Start IP,End IP,Type\n10.6.0.0/24,10.6.0.2,10.6.0.254,Dynamic',
     'DHCP scopes\nSubnet,IP Range\n10.6.0.0/24,10.6.0.2-254',
     'IP Range,Type\n10.6.0.2-254,DHCP',
-    'IP Range,Status\n10.6.0.2-254,in use',
-    'ip,hostname\n10.6.0.2-254,vpn',
   ]) {
-    it(`import marks an address range as in use if the table labels it as DHCP or as taken (first line: "${text.split('\n')[0]}")`, async (t) => {
+    it(`import asks before it reserves a whole network that the table gives to DHCP (first line: "${text.split('\n')[0]}")`, async (t) => {
+      const site = await startSite(t);
+      assert.match((await site.tryImport(text)).stderr, /--reserve addresses.*--reserve all/);
+      await site.import(text, '--reserve', 'all');
+      await assert.rejects(site.client.allocations.create({ network: 'default', vm_id: 'fir' }), {
+        code: 'pool_exhausted',
+      });
+    });
+  }
+
+  for (const text of ['IP Range,Status\n10.6.0.2-254,in use', 'ip,hostname\n10.6.0.2-254,vpn']) {
+    it(`import marks an address range as in use if the table labels it as taken (first line: "${text.split('\n')[0]}")`, async (t) => {
       const site = await startSite(t);
       await site.import(text);
       assert.deepEqual(await site.held('end_ip'), ['10.6.0.2 10.6.0.254']);
