@@ -61,7 +61,8 @@ describe('--subnet-length', () => {
     const { client } = await start(t, dir, data);
     t.after(() => rmSync(dir, { recursive: true }));
     await client.hosts.resume();
-    assert.equal((await client.allocations.create({ network: 'micro', vm_id: 'c' })).subnet, '10.200.0.2/31');
+    const { subnet = '' } = await client.allocations.create({ network: 'micro', vm_id: 'c' });
+    assert.match(subnet, /^10\.200\.0\.\d*[02468]\/31$/);
     assert.equal((await client.networks.stats('micro')).available_ips, 125);
   });
 

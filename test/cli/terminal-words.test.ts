@@ -47,7 +47,7 @@ describe('ippool backup and restore', () => {
   it('"ippool restore" says what to do first, unless it only checks the backup', async () => {
     const file = join(dir, 'first.gz');
     await output('backup', file);
-    const advice = /^Hint: new VMs in \S+ wait for ippool resume/m;
+    const advice = /^Hint: new VMs in .+ wait for ippool resume/m;
     assert.match(await output('restore', file, '--data', join(dir, 'first')), advice);
     assert.doesNotMatch(await output('restore', file, '--dry-run'), advice);
   });

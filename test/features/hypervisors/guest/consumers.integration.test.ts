@@ -52,6 +52,26 @@ describe('the consumers of a guest configuration', { skip: missingChroot('guest'
     assertLines(first, ['Destination=0.0.0.0/0']);
   });
 
+  it('cloud-init and netplan make a VLAN of eth0.20 if it has the MAC of eth0', async () => {
+    const nics = [
+      { name: 'eth0', mac: MACS[0], addresses: [address('10.1.0.2', 24)] },
+      { name: 'eth0.20', mac: MACS[0], addresses: [address('10.2.0.2', 24)] },
+    ];
+    const vm = { ...simpleVm(null), nics };
+
+    chroot.write('vlan-config', renderConfig(vm, 'cloud-init').text);
+    const convert = 'cloud-init devel net-convert --network-data vlan-config --kind yaml --distro debian';
+    await chroot.run(`${convert} --directory vlan-eni --output-kind eni`);
+    const eni = await chroot.run('cat vlan-eni/etc/network/interfaces.d/*');
+    assertLines(eni, ['iface eth0.20 inet static', 'address 10.2.0.2/24', 'vlan-raw-device eth0']);
+
+    chroot.write('vlan.yaml', renderConfig(vm, 'netplan').text);
+    await chroot.run('install -D -m 600 vlan.yaml vlan/etc/netplan/ippool.yaml');
+    assert.equal(await chroot.run('netplan generate --root-dir /tmp/vlan 2>&1'), '');
+    const files = await chroot.run('cat vlan/run/systemd/network/*');
+    assertLines(files, ['Kind=vlan', 'Id=20', 'VLAN=eth0.20', 'Address=10.2.0.2/24']);
+  });
+
   it('cloud-init reads host names such as "no" and "4711" from the generated meta-data as strings', async () => {
     const names = ['ignore', '4711', '12h', 'no', '1.5', '0x10', '2026-01-01'];
     for (const name of names) {

@@ -35,9 +35,12 @@ async function start() {
 }
 
 describe('scattered addresses', () => {
-  it('declaring a VM is refused if one NIC requests an address that is tied to a MAC, and another NIC requests that MAC', async () => {
+  it('declaring a VM is refused if one NIC requests an address that is tied to a MAC, and another NIC in that network requests that MAC', async () => {
     const { put, get } = await start();
-    const nics = [nic('eth0', { networks: ['public'], ips: [A] }), nic('eth1', { mac: MAC_A })];
+    const nics = [
+      nic('eth0', { networks: ['public'], ips: [A] }),
+      nic('eth1', { networks: ['public'], ips: [PLAIN], mac: MAC_A }),
+    ];
     for (const order of [nics, nics.toReversed()]) {
       assertError(await put('web', { nics: order }), 400, 'invalid_request', 'nics[1].mac');
     }
