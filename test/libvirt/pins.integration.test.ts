@@ -133,6 +133,6 @@ describe('an address that libvirt has pinned', { skip: missingHypervisor() }, ()
     await host.run(`${pin(8, 5)}; systemctl stop ippool-agent; kill $(cat service.pid)`);
     await host.machine.until('! kill -0 $(cat service.pid)');
     await serve();
-    assert.match((await host.machine.run(`ippool allocate -n ${ip(0)}/29 --vm late`)).stderr, /are pinned/);
+    assert.match((await host.machine.run(`ippool allocate -n ${ip(0)}/29 --vm late`)).stderr, /is pinned/);
   });
 });
