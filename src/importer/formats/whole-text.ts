@@ -24,6 +24,9 @@ const COMMENTS: Readonly<Partial<Record<TextFormat, RegExp>>> = {
 /** Matches a line whose first cell announces a range, such as `DHCP pool`. A lowercase `dhcp` alone is more likely the name of a host. */
 const RANGE_LINE = /^\W*(?:(?:\w+ )?(?:DHCP|dhcp[ -]|Dynamic|[Rr]ange)|(?:Pool|Scope|(?:IP|Address) [Pp]ool)(?! \w))/;
 
+/** Matches a row that has only two addresses, followed by such a label. */
+const ENDS_FIRST = /^\W*([\da-f.:]{7,39}[ ,;|"]+[\da-f.:]{7,39})[ ,;|"]+DHCP(?: range| pool)?\W*$/i;
+
 /** Removes the comments of a configuration. The lines keep their numbers. */
 export function withoutComments(format: TextFormat, text: string): string {
   const comment = COMMENTS[format];
@@ -51,7 +54,8 @@ function plainTextOf(format: TextFormat, text: string): string {
 }
 
 /** Removes the separators from a row such as `DHCP,FIRST,LAST`, which then reads like a sentence. */
-function withEndsJoined(row: string): string {
+function withEndsJoined(cells: string): string {
+  const row = cells.replace(ENDS_FIRST, 'DHCP $1');
   return RANGE_LINE.test(row) ? row.replaceAll(/[,;|"]/g, ' ') : row;
 }
 

@@ -75,6 +75,8 @@ describe('a DHCP range in an imported file', () => {
     'in the note of a machine': [sheet('', '10.7.0.10,anvil,leases `10.7.0.100`-`10.7.0.199`'), AROUND],
     'in two cells above the header': [sheet('DHCP,10.7.0.100,10.7.0.199'), AROUND],
     'in two cells below the rows': [sheet('', 'DHCP,10.7.0.100,10.7.0.199'), AROUND],
+    'in two cells before their label': [sheet('10.7.0.100,10.7.0.199,DHCP'), AROUND],
+    'in two cells before their label, below the rows': [sheet('', '10.7.0.100,10.7.0.199,DHCP range'), AROUND],
     'in two quoted cells': [sheet('', '"DHCP pool","10.7.0.100","10.7.0.199"').replaceAll(',', ';'), AROUND],
     'in two cells below a merged heading': [
       `Subnet,Gateway,DHCP,\n${LAB},10.7.0.1,10.7.0.100,10.7.0.199`,
