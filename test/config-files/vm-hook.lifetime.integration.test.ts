@@ -183,13 +183,13 @@ describe('when vm-hook.sh releases an address', { skip: missingTools({ curl: 'cu
   });
 
   it('an undefined domain is released although a call with another URL has noticed it', async (t) => {
-    const { service, start, stop, hook, attempt, define, undefine, ips } = await makeSite(t);
+    const { service, start, stop, attempt, define, undefine, ips } = await makeSite(t);
     define();
     await start();
     await stop();
     undefine();
     await attempt('offer', { IPPOOL_URL: service.url.replace('127.0.0.1', 'localhost') });
-    await hook('offer');
+    await attempt('offer');
     assert.deepEqual(await ips(), []);
   });
 
