@@ -82,7 +82,7 @@ describe('the compiled server', () => {
       [],
     );
     assert.ok(packages.includes('koa'));
-    const optional = /^(@grpc|@opentelemetry|@peculiar|pg$|ioredis|prom-client|pino-pretty|yaml|jose|openid-client)/;
+    const optional = /^(@grpc|@opentelemetry|@peculiar|pg$|ioredis|@prometheus-io|pino-pretty|yaml|jose|openid-client)/;
     assert.deepEqual(
       packages.filter((name) => optional.test(name)),
       [],

@@ -20,3 +20,12 @@ it('the metrics registry does not keep a discarded service object from being gar
   runInNewContext('gc')();
   assert.equal(service.deref(), undefined);
 });
+
+it("the metrics registry neither reports nor samples the event loop's utilization", async (t) => {
+  const timers = t.mock.method(globalThis, 'setInterval');
+  const registry = await registryOf([]);
+  assert.doesNotMatch(await registry.metrics(), /utilization/);
+
+  const frequent = timers.mock.calls.filter(({ arguments: [, ms] }) => ms < 86_400_000);
+  assert.deepEqual(frequent, []);
+});

@@ -11,7 +11,7 @@ const RATIO_NAME = 'ippool_fits_ratio';
 const SLICE = 250;
 
 /**
- * Formats the address metrics in Prometheus's text format, with five lines per network and three per pool. prom-client would block all
+ * Formats the address metrics in Prometheus's text format, with five lines per network and three per pool. The library would block all
  * allocations for 40 ms with 1,000 networks. This function takes a tenth of that time, and works in slices.
  */
 export async function addressLines(counts: readonly AddressCount[]): Promise<string> {

@@ -1,4 +1,4 @@
-import type { Registry } from 'prom-client';
+import type { Registry } from '@prometheus-io/client';
 import type { AddressCounts } from '../../../features/ipam/reports/address-counts.ts';
 import type { AllocationCounters } from '../../../core/allocations/counters.ts';
 import { isLimited, type Scope } from '../../../core/engine/scope/scope.ts';
@@ -16,7 +16,7 @@ export interface MetricsOptions {
   readonly others: readonly Metric[];
 }
 
-/** Produces the response to a Prometheus scrape. Until the first scrape, prom-client is not loaded, and only plain counters are updated. */
+/** Produces the response to a Prometheus scrape. Until the first scrape, the library is not loaded, and only plain counters are updated. */
 export class Metrics {
   readonly #options: MetricsOptions;
   #registry: Promise<Pick<Registry, 'metrics'>> | undefined;
