@@ -33,7 +33,7 @@ x-ippool-environment: &ippool-environment
   IPPOOL_TRUSTED_PROXY: &nginx-address 172.30.77.250
 
 x-etcd: &etcd
-  image: quay.io/coreos/etcd:v3.5.33
+  image: quay.io/coreos/etcd:v3.5.37
   read_only: true
   cap_drop:
     - ALL

@@ -178,7 +178,7 @@ spec:
               topologyKey: kubernetes.io/hostname
       containers:
         - name: etcd
-          image: quay.io/coreos/etcd:v3.5.33
+          image: quay.io/coreos/etcd:v3.5.37
           command: [etcd]
           args:
             - --name=$(POD_NAME)

@@ -31,7 +31,7 @@ etcd:
   tls: '' # Secret with ca.crt, tls.crt, and tls.key; for the included members, the chart creates one unless you name yours
   # If true, the included members have no TLS, and admit every pod that reaches them.
   # insecure: false
-  image: quay.io/coreos/etcd:v3.5.33
+  image: quay.io/coreos/etcd:v3.5.37
   initialState: new # `existing` while a member is replaced
   # etcd's quota, of which the history may take half. Keep the volume twice as large, for defragmentation.
   # quotaGiB: 4
