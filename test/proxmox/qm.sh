@@ -55,8 +55,13 @@ kill_guest() {
   [ ! -e "$pidfile" ] || { kill "$(<"$pidfile")" && rm "$pidfile"; }
 }
 
-# Replaces the file with the standard input.
-write() { cat >"$file.tmp" && mv "$file.tmp" "$file" && list; }
+# Replaces the file with the standard input. The guest keeps its identity, or gets one, as with qemu-server 9.2.21 and later.
+write() {
+  local meta=
+  [ ! -e "$file" ] || meta=$(get meta)
+  [ -n "$meta" ] || printf -v meta 'rtime=%(%s)T000,uid=%020d' -1 "$SRANDOM"
+  sed -e "1i meta: $meta" -e '1,/^\[/{/^meta: /d}' >"$file.tmp" && mv "$file.tmp" "$file" && list
+}
 
 identity=()
 [ "$kind" = lxc ] || identity=(--smbios1 "uuid=$(</proc/sys/kernel/random/uuid)")
@@ -117,6 +122,6 @@ case $verb in
     hook post-stop || true
     ;;
   migrate) mv "$file" "/etc/pve/nodes/$1/$kind/" && list && kill_guest ;;
-  destroy) echo 'lock: destroyed' >"$file" && list && rm "$file" && list ;;
+  destroy) write <<<'lock: destroyed' && rm "$file" && list ;;
   *) echo "qm $verb is not supported here" >&2 && exit 1 ;;
 esac

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deriveMac } from '../../../src/base/net/mac.ts';
+import { metaOf } from '../../features/hypervisors/agent/proxmox/root.ts';
 import { makeNode, reconciled } from '../../proxmox/node.ts';
 import { type Hypervisor, missingHypervisor } from '../../support/programs/hypervisor.ts';
 import { until } from '../../support/until.ts';
@@ -69,12 +70,15 @@ async function startGuests(node: Hypervisor, existing: number, total: number): P
   for (const { vmid, type } of all.slice(existing)) {
     const nic = `${deriveMac(4, BigInt(vmid), 0)},bridge=vmbr0`;
     if (type === 'lxc') {
-      node.write(`cluster/nodes/pve1/lxc/${vmid}.conf`, `hostname: g${vmid}\nnet0: name=eth0,hwaddr=${nic},ip=dhcp\n`);
+      node.write(
+        `cluster/nodes/pve1/lxc/${vmid}.conf`,
+        `${metaOf(vmid)}hostname: g${vmid}\nnet0: name=eth0,hwaddr=${nic},ip=dhcp\n`,
+      );
       cgroups.push(`/sys/fs/cgroup/lxc/${vmid}`);
     } else {
       node.write(
         `cluster/nodes/pve1/qemu-server/${vmid}.conf`,
-        `name: g${vmid}\nnet0: virtio=${nic}\nsmbios1: uuid=${randomUUID()}\n`,
+        `${metaOf(vmid)}name: g${vmid}\nnet0: virtio=${nic}\nsmbios1: uuid=${randomUUID()}\n`,
       );
       pidFiles.push(`/run/qemu-server/${vmid}.pid`);
     }

@@ -6,6 +6,7 @@ import { ProxmoxReconciler } from '../../../../src/features/hypervisors/agent/pr
 import { Vlans } from '../../../../src/features/hypervisors/agent/proxmox/vlans.ts';
 import { withDefaults } from '../../../../src/features/hypervisors/agent/settings.ts';
 import { Client } from '../../../../src/client/client.ts';
+import { metaOf } from '../../../features/hypervisors/agent/proxmox/root.ts';
 import { SERVER } from '../host/agent-run.ts';
 import { Cache } from '../host/cache.ts';
 import { Dnsmasq } from '../host/dnsmasq.ts';
@@ -100,7 +101,7 @@ export class Node {
     const vms = this.#cluster.vms.flatMap(({ vmid, uuid, mac, kind, hasHook }) => {
       const node = files.get(`${vmid}.conf`);
       const nic = kind === 'VM' ? `virtio=${mac}\nsmbios1: uuid=${uuid}` : `hwaddr=${mac},ip=dhcp`;
-      const text = `${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n${files.get(`${vmid}.ipconfig`) ?? ''}`;
+      const text = `${metaOf(vmid)}${hasHook ? `hookscript: ${HOOKSCRIPT}\n` : ''}net0: bridge=vmbr0,${nic}\n${files.get(`${vmid}.ipconfig`) ?? ''}`;
       if (node === undefined) return [];
       if (this.#parsed.get(vmid)?.key !== node + text) {
         this.#parsed.set(vmid, { key: node + text, config: { vmid, node, ...parseConfig(text, kind) } });

@@ -106,14 +106,13 @@ export function uuidOf({ smbios1 = '' }: VmConfigOptions): string | undefined {
 }
 
 /**
- * Whether a file is a placeholder that may be about to get the ID of an existing guest. During a restore, the file holds only `memory: 128`
- * and a lock, and a failed restore removes only the lock. An editor also empties a file before it writes it.
+ * Whether a file is a placeholder that may be about to get the ID of an existing guest. During a restore, the file holds only `memory: 128`,
+ * a lock, and since qemu-server 9.2.21 `meta`. A failed restore removes only the lock. An editor also empties a file before it writes it.
  */
 export function isBlank({ id, options }: VmConfig): boolean {
   if (id !== undefined) return false;
-  return (
-    options.lock === 'create' || options.lock === 'restore' || Object.keys(options).every((key) => key === 'memory')
-  );
+  const isPlaceholder = Object.keys(options).every((key) => key === 'memory' || key === 'meta');
+  return isPlaceholder || options.lock === 'create' || options.lock === 'restore';
 }
 
 /** The NICs that get addresses from ippool. */

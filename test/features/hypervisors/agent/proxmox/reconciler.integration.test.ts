@@ -7,7 +7,7 @@ import { ProxmoxReconciler } from '../../../../../src/features/hypervisors/agent
 import { eventually } from '../../../../support/until.ts';
 import { startLan } from '../service.ts';
 import { Hypervisor, macOf, withoutProcess } from '../site.ts';
-import { Root } from './root.ts';
+import { metaOf, Root } from './root.ts';
 
 const IP = '10.9.0.2';
 const uuidOf = (number: number) => `abcdef00-0000-4000-8000-00000000000${number}`;
@@ -221,12 +221,17 @@ describe('a Proxmox VM whose file has vanished', () => {
 
 describe('a Proxmox VM whose file is blank', () => {
   for (const [cause, text] of [
-    ['a restore over it has failed', 'memory: 128\n'],
+    ['a restore over it has failed', `memory: 128\n${metaOf(100)}`],
+    [
+      "a restore has failed and left the backup's identity pending",
+      `memory: 128\n${metaOf(100)}\n[PENDING]\nmeta: uid=${'b'.repeat(20)}\n`,
+    ],
+    ['a restore over it has failed before qemu-server 9.2.21', 'memory: 128\n'],
     ['an editor is writing it', ''],
   ] as const) {
     it(`a Proxmox VM keeps its address if its configuration file is blank because ${cause}`, async (t) => {
       const { pve1, addresses } = await start(t);
-      pve1.root.define(100, text);
+      pve1.root.defineExactly(100, text);
       assert.match((await pve1.pass()).join(), /VM 100/);
       assert.deepEqual(await addresses(), [`${macOf(1)} ${IP}`]);
     });

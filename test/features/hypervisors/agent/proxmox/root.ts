@@ -6,6 +6,11 @@ import { ProxmoxFiles } from '../../../../../src/features/hypervisors/agent/prox
 
 const NODES = ['pve1', 'pve2', 'pve3'];
 
+/** The guest's identity, which qemu-server 9.2.21 and later add to every file that they write, as pve-container does. */
+export function metaOf(vmid: number | string): string {
+  return `meta: rtime=1700000000000,uid=${String(vmid).padStart(20, 'a')}\n`;
+}
+
 /** The text of /etc/pve/sdn/.running-config. */
 export function sdnConfig(tags: Readonly<Record<string, number>>): string {
   const vnets = Object.entries(tags).map(([name, tag]) => [name, { type: 'vnet', zone: 'site', tag }]);
@@ -64,12 +69,17 @@ export class Root {
   }
 
   define(vmid: number, text: string, node = this.#node): void {
+    this.defineExactly(vmid, metaOf(vmid) + text, node);
+  }
+
+  /** Writes a VM's file without adding an identity, as an editor or an older Proxmox does. */
+  defineExactly(vmid: number, text: string, node = this.#node): void {
     this.write(`etc/pve/nodes/${node}/qemu-server/${vmid}.conf`, text);
     this.#list(vmid, { node, type: 'qemu', version: this.#version + 1 });
   }
 
   defineContainer(vmid: number, text: string, node = this.#node): void {
-    this.write(`etc/pve/nodes/${node}/lxc/${vmid}.conf`, text);
+    this.write(`etc/pve/nodes/${node}/lxc/${vmid}.conf`, metaOf(vmid) + text);
     this.#list(vmid, { node, type: 'lxc', version: this.#version + 1 });
   }
 
