@@ -14,6 +14,11 @@ export function parsePostgres(text: string): string | undefined {
 const HOST =
   /^(?:\[[\da-f:.]+\]|(?:[\w.-]|%[\da-f]{2})*)(?::\d{1,4}|:[1-5]\d{4}|:6[0-4]\d{3}|:65[0-4]\d\d|:655[0-2]\d|:6553[0-5])?$/i;
 
+/** `new URL` cannot be used, because it refuses a list of servers. */
+export function postgresParametersOf(url: string): URLSearchParams {
+  return new URLSearchParams(url.split(/\?(.*)/s)[1]);
+}
+
 /** The TLS parameters that our client reads only from the URL, and the environment variables that libpq also reads them from. */
 const VARIABLES = {
   sslmode: 'PGSSLMODE',
@@ -22,15 +27,25 @@ const VARIABLES = {
   sslkey: 'PGSSLKEY',
 } as const;
 const MODES: readonly string[] = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
+/** Matches a parameter with which libpq would refuse some servers, but which our client ignores. */
+const UNSUPPORTED_CHECK =
+  /(?<=[?&])(?:(?:require_auth|requirepeer|sslcrl|sslcrldir)=[^&]+|(?:gssencmode|sslcertmode)=require|requiressl=1|ssl_min_protocol_version=TLSv1\.3)/;
 
 /**
  * Adds the TLS parameters from the environment to a URL, and makes them mean the same as in libpq.
  *
  * @param url as {@link parsePostgres} accepts it
- * @throws PoolError `usage` for a mode or a file with which no connection is possible
+ * @throws PoolError `usage` for a mode or a file with which no connection is possible, and for a security check that would be skipped
  */
 export function completedUrl(url: string, env: NodeJS.ProcessEnv): string {
-  const given = new URLSearchParams(url.split(/\?(.*)/s)[1]);
+  const [unsupported] = UNSUPPORTED_CHECK.exec(url) ?? [];
+  if (unsupported) {
+    throw new PoolError('usage', `--postgres: ${unsupported} is not supported: remove it from the URL`, {
+      field: 'postgres',
+    });
+  }
+
+  const given = postgresParametersOf(url);
   const added = new URLSearchParams();
   for (const [name, variable] of Object.entries(VARIABLES)) {
     const inUrl = given.get(name);

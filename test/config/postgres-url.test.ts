@@ -46,6 +46,17 @@ describe('--postgres', () => {
       assert.equal(refusal({ postgres: `postgresql://db?${query}` }).details.field, 'postgres', query);
     }
   });
+
+  it('refuses a security check of libpq that the driver would skip', () => {
+    const checks = ['require_auth=scram-sha-256', 'requirepeer=postgres', 'sslcrl=crl.pem', 'sslcrldir=crls'];
+    const modes = ['gssencmode=require', 'sslcertmode=require', 'requiressl=1', 'ssl_min_protocol_version=TLSv1.3'];
+    for (const query of [...checks, ...modes]) {
+      assert.match(refusal({ postgres: `postgresql://db?port=5432&${query}` }).message, new RegExp(query));
+    }
+
+    const harmless = 'postgresql://db?gssencmode=disable&sslcrl=&ssl_min_protocol_version=TLSv1.2';
+    assert.equal(urlOf(harmless), harmless);
+  });
 });
 
 describe('the place of the data', () => {

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { chmodSync, chownSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, before, describe, it } from 'node:test';
+import { pipeline } from 'node:stream';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import { connect as connectTls, TLSSocket } from 'node:tls';
 import { Client } from '../../../src/client/client.ts';
 import { type Certificates, makeCertificates } from '../../support/programs/certificates.ts';
 import { runCli } from '../../support/cli.ts';
@@ -19,8 +23,28 @@ const ACCESS = [
   'hostssl all secure all scram-sha-256',
   'hostnossl all secure all reject',
   'hostssl all plain all reject',
+  'host all cleartext all password',
+  'host all hashed all md5',
   'host all all all scram-sha-256',
 ];
+
+/** Relays connections to PostgreSQL, with TLS on both sides, and records what the clients send. */
+async function startTlsProxy(t: TestContext, target: number, { key, cert }: Certificates) {
+  let received = '';
+  const server = createServer(async (client) => {
+    const upstream = connect(target, '127.0.0.1');
+    // Both sides begin in plain text, with a request for TLS and its answer.
+    upstream.write((await once(client, 'data'))[0]);
+    client.write((await once(upstream, 'data'))[0]);
+
+    const front = new TLSSocket(client, { isServer: true, key: readFileSync(key), cert: readFileSync(cert) });
+    front.on('data', (data) => (received += data));
+    pipeline(front, connectTls({ socket: upstream, rejectUnauthorized: false }), front, () => upstream.destroy());
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  return { port: (server.address() as AddressInfo).port, received: () => received };
+}
 
 // About 10 s.
 describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
@@ -33,9 +57,10 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
     chmodSync(files.key, 0o600);
     const tls = ['ssl=on', `ssl_cert_file=${files.cert}`, `ssl_key_file=${files.key}`];
     postgres = await Postgres.start({ access: ACCESS, settings: [...tls, 'listen_addresses=127.0.0.1,::1'] });
-    for (const role of ['app', 'secure', 'plain']) {
+    for (const role of ['app', 'secure', 'plain', 'cleartext']) {
       await postgres.sql(`SET password_encryption = 'scram-sha-256'; CREATE ROLE ${role} LOGIN PASSWORD 'se:cret'`);
     }
+    await postgres.sql("SET password_encryption = 'md5'; CREATE ROLE hashed LOGIN PASSWORD 'se:cret'");
   });
   after(async () => {
     await postgres.stop();
@@ -108,6 +133,37 @@ describe('the connection to PostgreSQL', { skip: missingPostgres() }, () => {
       `postgresql://postgres@/postgres?port=PORT&host=${postgres.folder}&sslmode=require`,
       /not support SSL/,
     );
+  });
+
+  it('with channel_binding=require, ippool logs in only with SCRAM over TLS', async () => {
+    const urlOf = (role: string) => `postgresql://${role}:se%3Acret@127.0.0.1:PORT/postgres`;
+    await accepts(`${urlOf('app')}?sslmode=require&channel_binding=require`);
+    await accepts(`${urlOf('app')}?sslmode=allow&channel_binding=require`);
+    await refuses(`${urlOf('app')}?sslmode=disable&channel_binding=require`, /channel binding/);
+    await refuses(`${urlOf('plain')}?channel_binding=require`, /pg_hba/);
+    for (const role of ['cleartext', 'hashed', 'postgres']) {
+      await refuses(`${urlOf(role)}?channel_binding=require`, /channel binding/);
+    }
+
+    await refuses(urlOf('cleartext'), /channel binding/, { PGCHANNELBINDING: 'require' });
+    await accepts(`${urlOf('cleartext')}?channel_binding=prefer`, { PGCHANNELBINDING: 'require' });
+  });
+
+  it('with channel_binding=require, a proxy that ends TLS can neither relay the login nor read the password', async (t) => {
+    // Any certificate other than PostgreSQL's own passes sslmode=require.
+    const proxy = await startTlsProxy(
+      t,
+      postgres.port,
+      makeCertificates(mkdtempSync(join(folder, 'proxy-')), { names: 'DNS:localhost' }),
+    );
+    const urlOf = (role: string) => `postgresql://${role}:se%3Acret@127.0.0.1:${proxy.port}/postgres?sslmode=require`;
+    await refuses(`${urlOf('app')}&channel_binding=require`, /channel binding/);
+    await refuses(`${urlOf('cleartext')}&channel_binding=require`, /channel binding/);
+    assert.doesNotMatch(proxy.received(), /se:cret/);
+
+    await accepts(urlOf('app'));
+    await accepts(urlOf('cleartext'));
+    assert.match(proxy.received(), /se:cret/);
   });
 
   it('the server exits if it cannot log in to PostgreSQL', async () => {

@@ -4,6 +4,7 @@ import { Client, type QueryResult } from 'pg';
 import type { PoolError } from '../../../base/errors.ts';
 import { environment } from '../../../config/environment.ts';
 import { EngineError } from '../log/engine.ts';
+import { enforceChannelBinding, requiresChannelBinding } from './channel-binding.ts';
 import { postgresFailureOf } from './failure.ts';
 import { openInTlsMode } from './tls-modes.ts';
 
@@ -75,7 +76,15 @@ export class PostgresSession {
 
   constructor(url: string) {
     const stream = () => this.#socket;
-    this.#client = new Client({ application_name: 'ippool', connectionString: url, stream, keepAlive: true });
+    const enableChannelBinding = requiresChannelBinding(url, environment());
+    this.#client = new Client({
+      application_name: 'ippool',
+      connectionString: url,
+      stream,
+      keepAlive: true,
+      enableChannelBinding,
+    });
+    if (enableChannelBinding) enforceChannelBinding(this.#client.connection, (reason) => this.#end(reason));
     this.name = `${this.#client.host}:${this.#client.port}`;
     this.#client.on('error', (error) => this.#end(error));
     this.#client.on('end', () => this.#end({ message: 'the connection has ended' }));

@@ -1,4 +1,5 @@
 import { setIn } from '../../../config/environment.ts';
+import { postgresParametersOf } from '../../../config/postgres-url.ts';
 
 // The driver either requires TLS or omits it. libpq's modes `prefer`, which is its default, and `allow` try both, one after the other.
 
@@ -20,7 +21,7 @@ export async function openInTlsMode<T>(
   env: NodeJS.ProcessEnv,
   open: (url: string) => Promise<T>,
 ): Promise<T> {
-  const given = new URLSearchParams(url.split(/\?(.*)/s)[1]);
+  const given = postgresParametersOf(url);
   const driverDecides = OTHER_PARAMETERS.some((name) => given.has(name)) || setIn(env, 'PGSSLMODE') !== undefined;
   const mode = given.get('sslmode') ?? (driverDecides ? undefined : 'prefer');
   if (mode !== 'prefer' && mode !== 'allow') return open(url);
