@@ -1,4 +1,4 @@
-import type { AllocateRequest, Allocation, Released, Stats } from '../api/schema.ts';
+import type { AllocateRequest, Allocation, DualAllocation, Released, Stats } from '../api/schema.ts';
 import { type IfExists, ignoringNotFound, type MustExist } from './if-exists.ts';
 import type { Transport } from './transport.ts';
 
@@ -32,7 +32,9 @@ export class Addresses {
     this.#transport = transport;
   }
 
-  /** Returns the existing allocation if the VM has one. */
+  /** Returns the existing allocation if the VM has one. With `networks`, the result has an item of `addresses` for each network. */
+  allocate(request: AllocateRequest & { readonly networks: string[] }, options?: InNetwork): Promise<DualAllocation>;
+  allocate(request: AllocateRequest, options?: InNetwork): Promise<Allocation>;
   allocate(request: AllocateRequest, { network }: InNetwork = {}): Promise<Allocation> {
     return this.#transport.json('POST /api/v1/ip/allocate', { body: request, query: { network }, isRepeatable: true });
   }

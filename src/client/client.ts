@@ -105,7 +105,7 @@ export type { FencedGroup } from '../api/schemas/fenced-groups.ts';
 export type { FilterExemption } from '../api/schemas/filter.ts';
 export type { Host } from '../api/schemas/hosts.ts';
 export type { FailedEvent, Webhook } from '../api/schemas/webhooks.ts';
-export type { Allocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';
+export type { Allocation, DualAllocation, ErrorBody, HealthReport, Released, Stats } from '../api/schema.ts';
 
 /** Maximum number of entries in a page. */
 const AUDIT_PAGE = 1000;
@@ -268,12 +268,14 @@ export class Client {
 
   /** Reports allocations whose VM is not in the list of existing VMs. Releases them only with `dry_run: false`. */
   reconcile(request: ReconcileRequest): Promise<ReconcileResponse> {
-    return this.#transport.json('POST /api/v1/reconcile', { body: request });
+    // A repeated list lacks the VMs that were created meanwhile, and only the grace period protects their addresses.
+    const isRepeatable = request.grace_seconds !== 0;
+    return this.#transport.json('POST /api/v1/reconcile', { body: request, isRepeatable });
   }
 
   /** Brings back lost allocations from saved responses. It releases nothing, and needs only the right to allocate. */
   offer(request: OfferRequest): Promise<OfferResponse> {
-    return this.#transport.json('POST /api/v1/reconcile/offer', { body: request });
+    return this.#transport.json('POST /api/v1/reconcile/offer', { body: request, isRepeatable: true });
   }
 
   /**

@@ -39,8 +39,8 @@ export interface ClientOptions {
   readonly timeout?: number;
   /**
    * Milliseconds for which a call is repeated while the server is unreachable, starting, or busy. No attempt begins after that. It applies
-   * only to reads, to allocations and releases by VM ID, and to calls with an idempotency key or your own secret. By default, nothing is
-   * repeated.
+   * only to reads, to allocations and releases by VM ID, to lists and offers, and to calls with an idempotency key or your own secret. By
+   * default, nothing is repeated.
    */
   readonly retryFor?: number | undefined;
   /** Resends a repeatable change once if its answer is lost. A release is not resent, because its VM may have started since. @internal */

@@ -58,9 +58,20 @@ describe("the client's option retryFor", () => {
     }
   });
 
-  it('retryFor never repeats a clean-up, a release by address, or another change', async (t) => {
+  it('retryFor repeats a list and an offer', async (t) => {
     const calls: ((client: Client) => Promise<unknown>)[] = [
-      (client) => client.reconcile({ live: ['a'] }),
+      (client) => client.reconcile({ host: 'hv1', complete: true, dry_run: false, live: ['a'] }),
+      (client) => client.offer({ host: 'hv1', complete: true, allocations: [] }),
+    ];
+    for (const call of calls) {
+      const { count, error } = await attemptsOf(t, call, [down, down]);
+      assert.deepEqual([count, error], [3, undefined], String(call));
+    }
+  });
+
+  it('retryFor never repeats a list without a grace period, a release by address, or another change', async (t) => {
+    const calls: ((client: Client) => Promise<unknown>)[] = [
+      (client) => client.reconcile({ live: ['a'], grace_seconds: 0, dry_run: false }),
       ({ ip }) => ip.releaseByIp('172.16.0.2'),
       ({ allocations }) => allocations.release('id'),
       ({ allocations }) => allocations.create({ network: 'default' }),

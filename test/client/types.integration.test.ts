@@ -41,10 +41,25 @@ const CALLER = `
     return [typed.ip, (await client.ip.release('a', options)).ip, (await client.vms.delete('a', options)).vm_id];
   }`;
 
+/** The requests of docs/start/own-program.md. */
+const OWN_PROGRAM = `
+  import type { Client, DualAllocation } from './client.ts';
+  export async function start(client: Client): Promise<string[]> {
+    // @ts-expect-error Without networks, the response has no addresses.
+    (await client.ip.allocate({ vm_id: 'web1' })).addresses;
+    const saved: DualAllocation = await client.ip.allocate({ vm_id: 'web1', host: 'hv1', networks: ['default'], take_over: false });
+    await client.reconcile({ host: 'hv1', complete: true, allow_empty: true, dry_run: false, live: [{ ...saved, running: true }] });
+    await client.offer({ host: 'hv1', complete: true, allocations: [saved] });
+    return saved.addresses.map(({ ip }) => ip);
+  }`;
+
 const pathOf = (file: string) => join(ROOT, 'src/client', file);
 
 function programWithMistakes(): ts.Program {
-  const texts = new Map([[pathOf('caller.ts'), CALLER]]);
+  const texts = new Map([
+    [pathOf('caller.ts'), CALLER],
+    [pathOf('own-program.ts'), OWN_PROGRAM],
+  ]);
   for (const [, file, right, wrong] of MISTAKES) {
     const text = readFileSync(pathOf(file), 'utf8');
     assert.ok(text.includes(right), `${file} no longer contains ${right}`);
@@ -56,7 +71,7 @@ function programWithMistakes(): ts.Program {
   const { options } = ts.convertCompilerOptionsFromJson(compilerOptions, ROOT);
   const host = ts.createCompilerHost(options);
   host.readFile = (path) => texts.get(path) ?? ts.sys.readFile(path);
-  return ts.createProgram([pathOf('caller.ts')], options, host);
+  return ts.createProgram([pathOf('caller.ts'), pathOf('own-program.ts')], options, host);
 }
 
 describe('the compiler', () => {
@@ -74,6 +89,9 @@ describe('the compiler', () => {
 
   it('a release has a result unless its options have ifExists, also if their type is any', () =>
     assert.deepEqual(errorsIn('caller.ts'), []));
+
+  it('an allocation has the field addresses if its request names networks', () =>
+    assert.deepEqual(errorsIn('own-program.ts'), []));
 
   for (const [mistake, file] of MISTAKES) {
     it(`the TypeScript compiler rejects API client code that contains ${mistake}`, () =>
