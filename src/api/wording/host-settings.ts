@@ -1,4 +1,5 @@
 import type { Host, HostSettings } from '../schemas/hosts.ts';
+import { abbreviateNames } from '../../base/abbreviate.ts';
 
 /** A setting in which the hosts of one network differ. */
 interface HostDifference {
@@ -45,7 +46,7 @@ export function hostDifferencesOf(hosts: readonly Host[]): HostDifference[] {
 
 /** Such as `10.1.0.0/24: --filter enforce on hv1; --filter report on hv2, hv3`. */
 export function describeDifference({ network: { cidr, vrf }, hosts }: HostDifference): string {
-  const values = Object.entries(hosts).map(([flag, names]) => `${flag} on ${someOf(names)}`);
+  const values = Object.entries(hosts).map(([flag, names]) => `${flag} on ${abbreviateNames(names)}`);
   return `${cidr}${vrf === 'default' ? '' : ` in the VRF ${vrf}`}: ${values.join('; ')}`;
 }
 
@@ -53,8 +54,4 @@ function flagOf(setting: keyof HostSettings, value: string | boolean): string {
   const name = setting.replace('_', '-');
   if (typeof value === 'string') return `--${name} ${value}`;
   return value ? `--${name}` : `--no-${name}`;
-}
-
-function someOf(names: readonly string[]): string {
-  return names.length > 4 ? `${names.slice(0, 3).join(', ')}, and ${names.length - 3} more` : names.join(', ');
 }

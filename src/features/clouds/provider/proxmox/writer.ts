@@ -1,3 +1,4 @@
+import { abbreviateNames } from '../../../../base/abbreviate.ts';
 import { type CreateSubnet, type DeleteSubnet, MARK_TAG, type TagSubnet } from '../../drift/action.ts';
 import { formatUsers, recheck } from '../cloud-rules.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
@@ -154,8 +155,7 @@ class StagedSdn {
       }
     }
     if (others.length === 0) return { next: this.#call(change) };
-    const more = others.length > 5 ? `, and ${others.length - 5} more` : '';
-    return waitingFor(`others to apply or discard their changes of SDN: ${others.slice(0, 5).join(', ')}${more}`);
+    return waitingFor(`others to apply or discard their changes of SDN: ${abbreviateNames(others, 5)}`);
   }
 
   /** Waits while the latest apply is running or has failed. After a failure, only a person can tell whether another apply is safe. */
