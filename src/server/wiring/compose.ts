@@ -20,7 +20,7 @@ import { notify } from '../../base/process/systemd.ts';
 import { anonymous } from '../http/access.ts';
 import { createHandler } from '../http/app.ts';
 import { WaitingRoom } from '../http/limits/waiting-room.ts';
-import { listen, listenOnSocket } from '../http/server/server.ts';
+import { listenForApi } from './listen.ts';
 import { StallWatch } from '../http/stalls.ts';
 import { OVN_STATUS_PATH } from '../integration/ovn/api.ts';
 import type { Origin } from '../../core/pool/events/events.ts';
@@ -86,9 +86,7 @@ async function startService(
   const handle = succession?.wrap(admitted) ?? admitted;
 
   defaultNetwork.check(origin);
-  const server = await (config.socket === undefined
-    ? listen(handle, config.host, config.port, { tls: config.tls && { certificate: config.tls, log } })
-    : listenOnSocket(handle, config.socket));
+  const server = await listenForApi(handle, config, log);
   const scrapes = await listenForScrapes(config, http, log).catch(async (error: unknown) => {
     await server.close();
     throw error;

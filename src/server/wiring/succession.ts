@@ -3,7 +3,7 @@ import { openAuthority } from '../auto-tls/authority.ts';
 import { successionFolder } from '../../config/succession.ts';
 import { PoolError } from '../../base/errors.ts';
 import { toPoolError } from '../http/errors.ts';
-import { listen, listenOnSocket } from '../http/server/server.ts';
+import { listenForApi } from './listen.ts';
 import { notify } from '../../base/process/systemd.ts';
 import { readSuccession, type Successor } from '../succession/file.ts';
 import { type SuccessionHooks, successionOf, type SuccessionOptions } from '../succession/hooks.ts';
@@ -72,9 +72,7 @@ export async function startReplaceable(
     const statementOf = () => ({ recovered_at, rank, successor: successorOf() });
     const handler = refuseAll(successorOf);
     const handle = authority ? announcing(handler, statementOf, authority.key) : handler;
-    const server = await (config.socket === undefined
-      ? listen(handle, config.host, config.port, { tls: config.tls && { certificate: config.tls, log } })
-      : listenOnSocket(handle, config.socket));
+    const server = await listenForApi(handle, config, log);
     log.error({ successor: first.url }, replacedError(first).message);
     notify(config.notifySocket, log, 'READY=1', `STATUS=Stepped down for ${first.url}; run ippool doctor`);
 
