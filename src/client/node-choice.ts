@@ -1,8 +1,8 @@
 // Chooses the node of a cluster for a caller whose changes must not be repeated, such as a command.
 import type { Readiness } from '../api/schema.ts';
+import { tryParseJson } from '../base/try-parse-json.ts';
 import { sleep } from '../base/timing/retry.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
-import { parsed } from './response.ts';
 
 /** How long the preferred URL has to answer before the others are asked too; milliseconds. */
 const HEAD_START_MS = 500;
@@ -91,7 +91,7 @@ export async function probeUrls(urls: readonly string[], fetch: Fetch): Promise<
     done.signal.throwIfAborted();
     try {
       const response = await fetch(`${url}/readyz`, { method: 'GET', headers: {}, signal: done.signal });
-      const readiness = parsed(await response.text()) as Readiness | undefined;
+      const readiness = tryParseJson(await response.text()) as Readiness | undefined;
       answering.add(url);
       if (readiness?.lost_quorum) void sleep(SIGN_OF_LIFE_MS, done.signal).then(() => done.abort());
       if (!response.ok) throw new Error(`${url} is not ready`);

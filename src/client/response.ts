@@ -1,4 +1,5 @@
 import type { ErrorBody } from '../api/schema.ts';
+import { tryParseJson } from '../base/try-parse-json.ts';
 import { ApiError } from './errors.ts';
 import type { FetchResponse } from './fetch.ts';
 
@@ -6,7 +7,7 @@ import type { FetchResponse } from './fetch.ts';
 
 /** Converts an error response to an ApiError. */
 export function apiErrorOf(response: FetchResponse, text: string): ApiError {
-  return new ApiError(errorOf(parsed(text), response, text));
+  return new ApiError(errorOf(tryParseJson(text), response, text));
 }
 
 /**
@@ -25,15 +26,6 @@ export function warningsOf({ headers }: FetchResponse, hasData = true): string[]
 export function nextOf(link: string): URL | undefined {
   const next = /<([^>]*)>\s*;[^,]*rel="?next"?/.exec(link)?.[1];
   return next === undefined ? undefined : new URL(next, 'http://localhost');
-}
-
-/** Parses JSON, or returns undefined if the text is empty or invalid. */
-export function parsed(text: string): unknown {
-  try {
-    return text === '' ? undefined : JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** An error response may come from a proxy, and then has none of our fields. */

@@ -1,8 +1,9 @@
 import type { LineOf, OperationId, PathParameterOf, ResultOf } from '../api/endpoints.ts';
+import { tryParseJson } from '../base/try-parse-json.ts';
 import { ApiError, isLostAnswer, isRefusal, Unreachable } from './errors.ts';
 import type { Fetch, FetchInit, FetchResponse } from './fetch.ts';
 import { type Retrier, retrierFor } from './retry.ts';
-import { apiErrorOf, nextOf, parsed, warningsOf } from './response.ts';
+import { apiErrorOf, nextOf, warningsOf } from './response.ts';
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
@@ -285,7 +286,7 @@ export class Transport {
       throw new Unreachable(this.server, error, route.method !== 'GET');
     }
     if (!response.ok) throw apiErrorOf(response, text);
-    const value = parsed(text);
+    const value = tryParseJson(text);
     if (value === undefined && text !== '') throw new Unreachable(this.server, 'the response is not JSON');
     const { headers } = response;
     call.onHeaders?.(headers);

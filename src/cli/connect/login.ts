@@ -7,6 +7,7 @@ import { readNodes, saveNodes } from '../../client/nodes-file.ts';
 import { setIn } from '../../config/environment.ts';
 import { readSettingsText } from '../../config/input-file.ts';
 import { PoolError } from '../../base/errors.ts';
+import { tryParseJson } from '../../base/try-parse-json.ts';
 import { jsonText, writeSetupFile } from '../setup/files.ts';
 
 export interface LoginDetails {
@@ -133,11 +134,7 @@ function change(path: string, work: () => void): void {
 
 /** Parses the login file. Invalid JSON gives an empty object, because the parser's error could quote the token. */
 function fieldsOf(text: string): Readonly<Record<string, unknown>> {
-  try {
-    return { ...(JSON.parse(text) as object) };
-  } catch {
-    return {};
-  }
+  return { ...(tryParseJson(text) as object | undefined) };
 }
 
 function isLogin(fields: object): fields is LoginDetails {

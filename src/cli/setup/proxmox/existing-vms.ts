@@ -1,4 +1,5 @@
 import type { Process } from '../../../features/hypervisors/agent/proxmox/cluster.ts';
+import { tryParseJson } from '../../../base/try-parse-json.ts';
 import {
   boundNics,
   guestNameOf,
@@ -74,7 +75,7 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
     'address',
   );
 
-  return objectsIn(jsonIn(stdout)).flatMap((nic) =>
+  return objectsIn(tryParseJson(stdout)).flatMap((nic) =>
     objectsIn(nic.addr_info).map(({ local, prefixlen }) => ({
       mac: textIn(nic.address),
       ip: textIn(local),
@@ -85,21 +86,13 @@ async function askGuest({ kind, vmid, options }: VmConfig, programs: Programs): 
 
 /** Reads the result of `guest-network-get-interfaces`; see qemu-ga-ref(7). */
 function guestAddressesIn(json: string): GuestAgentAddress[] {
-  return objectsIn(jsonIn(json)).flatMap((nic) =>
+  return objectsIn(tryParseJson(json)).flatMap((nic) =>
     objectsIn(nic['ip-addresses']).map((address) => ({
       mac: textIn(nic['hardware-address']),
       ip: textIn(address['ip-address']),
       prefixLength: address.prefix,
     })),
   );
-}
-
-function jsonIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function objectsIn(value: unknown) {

@@ -1,5 +1,6 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request as sendHttp } from 'node:http';
 import { request as sendHttps } from 'node:https';
+import { tryParseJson } from '../../../base/try-parse-json.ts';
 import { failureOfStatus, ProviderError, type ProviderFailure } from '../../../base/provider-error.ts';
 import type { ProviderContext } from './provider.ts';
 import { proxyAgent } from './proxy.ts';
@@ -61,7 +62,7 @@ export async function requestJson(url: string | URL, request: JsonRequest): Prom
     const response = await send(target, request);
     const text = await read(response, place);
     const { statusCode: status = 0, headers } = response;
-    const body = parse(text);
+    const body = tryParseJson(text);
     if (status >= 300) throw refusal(place, response, request.explain?.(status, body, response));
     if (body === undefined && text !== '') {
       throw new ProviderError('transient', `The response from ${place} is not valid JSON`);
@@ -114,14 +115,6 @@ async function read(response: IncomingMessage, place: string): Promise<string> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function refusal(

@@ -1,3 +1,4 @@
+import { tryParseJson } from '../../../base/try-parse-json.ts';
 import { PoolError } from '../../../base/errors.ts';
 import type { Document } from './engine.ts';
 import { escapedName, NODE, textIn } from './names.ts';
@@ -262,11 +263,7 @@ export class Registration {
 }
 
 function factsIn({ value }: Document): Facts {
-  try {
-    return (JSON.parse(value.toString()) as Facts | null) ?? {};
-  } catch {
-    return {};
-  }
+  return tryParseJson(value.toString()) ?? {};
 }
 
 function olderNodeError(node: string): PoolError {

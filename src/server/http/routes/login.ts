@@ -1,5 +1,6 @@
 import Router from '@koa/router';
 import type { Context } from 'koa';
+import { tryParseJson } from '../../../base/try-parse-json.ts';
 import { withSessionKey } from '../../../api/values/session-key.ts';
 import { PoolError } from '../../../base/errors.ts';
 import { CALLBACK } from '../../oidc/callback.ts';
@@ -64,10 +65,6 @@ function pathIn(ctx: Context, text: unknown): string {
   return typeof text === 'string' && /^\/(?![/\\])[\x21-\x7e]{0,255}$/.test(text) ? text : `${pathPrefixOf(ctx)}/`;
 }
 
-function attemptIn(text: string | undefined): SignInAttempt | undefined {
-  try {
-    return text === undefined ? undefined : (JSON.parse(Buffer.from(text, 'base64url').toString()) as SignInAttempt);
-  } catch {
-    return undefined;
-  }
+function attemptIn(text = ''): SignInAttempt | undefined {
+  return tryParseJson(Buffer.from(text, 'base64url').toString()) as SignInAttempt | undefined;
 }

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../json.ts';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import { loadSqs } from './sdk.ts';
 import type { AwsSession } from './session.ts';
 import type { AwsSettings } from './settings.ts';

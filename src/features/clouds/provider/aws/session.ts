@@ -1,6 +1,6 @@
 import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
-import { tryParseJson } from '../json.ts';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import type { ProviderContext } from '../provider.ts';
 import { toProviderError } from './failure.ts';
 import { type AwsTransport, loadSts, openTransport } from './sdk.ts';

@@ -3,7 +3,7 @@ import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
 import { MINUTE_MS } from '../../../../base/time-units.ts';
 import { ProviderError } from '../../../../base/provider-error.ts';
-import { tryParseJson } from '../json.ts';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import { type Explanation, requestJson } from '../json-request.ts';
 import type { ProviderContext } from '../provider.ts';
 import { withShape } from '../shape.ts';

@@ -1,4 +1,4 @@
-import { tryParseJson } from '../json.ts';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import type { GcpApi } from './api.ts';
 
 interface PullResponse {

@@ -1,6 +1,6 @@
 import type * as Library from 'google-auth-library';
 import { ProviderError } from '../../../../base/provider-error.ts';
-import { tryParseJson } from '../json.ts';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import { loadOptional } from '../optional-package.ts';
 import type { ProviderContext } from '../provider.ts';
 import type { GcpSettings } from './settings.ts';

@@ -2,6 +2,7 @@
 // the VMID that has started.
 import * as Type from 'typebox';
 import { Check } from 'typebox/schema';
+import { tryParseJson } from '../../../../base/try-parse-json.ts';
 import { HostVm } from '../../../../api/schemas/hosts.ts';
 import { includes, isGuarded, type VmRecord } from '../record.ts';
 
@@ -35,10 +36,6 @@ export function formatOffer({ vmid, view }: GuestOffer): string {
 
 /** Undefined for a file that is missing, damaged, or of a later version. */
 export function parseOffer(text = ''): GuestOffer | undefined {
-  try {
-    const content: unknown = JSON.parse(text);
-    return Check(File, content) ? content : undefined;
-  } catch {
-    return undefined;
-  }
+  const content = tryParseJson(text);
+  return Check(File, content) ? content : undefined;
 }
