@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { isWildcardHost } from '../base/net/listen-host.ts';
 import { setIn } from './environment.ts';
 
 /** The settings of `--tls-auto`. */
@@ -22,7 +23,7 @@ export const TLS_NAMES_RULE = 'must be host names or addresses without a port, s
 
 /** Whether a certificate can contain this name or address. A mistyped address, such as 10.0.0.256, is not a name. */
 export function isCertifiable(name: string): boolean {
-  if (isIP(name) !== 0) return !['0.0.0.0', '::'].includes(name) && !name.includes('%');
+  if (isIP(name) !== 0) return !isWildcardHost(name) && !name.includes('%');
   return name.length <= 253 && /^\w[\w-]{0,62}(?:\.\w[\w-]{0,62})*$/.test(name) && !/^[\d.]+$/.test(name);
 }
 

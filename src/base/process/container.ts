@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { formatAddress } from '../net/address.ts';
+import { serviceUrlOf } from '../net/listen-host.ts';
 
 /** The state of a listening socket in /proc/net/tcp. */
 const LISTENS = '0A';
 /** The flags of a listening socket in /proc/net/unix. */
 const ACCEPTS = '00010000';
-/** The loopback address at which to reach a server that listens on a wildcard address. */
-const LOOPBACK_OF: Readonly<Record<string, string>> = { '0.0.0.0': '127.0.0.1', '0:0:0:0:0:0:0:0': '::1' };
 
 /**
  * Returns the URL at which this container's ippool listens. It is read from /proc, because the address may come from a flag or a file,
@@ -61,7 +61,7 @@ function listeningUrls(): Map<string, string> {
         if (cells[3] === ACCEPTS) urls.set(cells[6] ?? '', `unix:${cells[7] ?? ''}`);
       } else if (cells[3] === LISTENS) {
         const [address = '', port = ''] = cells[1]?.split(':') ?? [];
-        urls.set(cells[9] ?? '', `http://${hostOf(address)}:${Number.parseInt(port, 16)}`);
+        urls.set(cells[9] ?? '', serviceUrlOf('http', hostOf(address), Number.parseInt(port, 16)));
       }
     }
   }
@@ -71,7 +71,5 @@ function listeningUrls(): Map<string, string> {
 /** @param hex an address as 32-bit words, in the byte order of the processor */
 function hostOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex').swap32(); // assumes a little-endian processor, such as x86-64 or ARM64
-  if (bytes.length === 4) return LOOPBACK_OF[bytes.join('.')] ?? bytes.join('.');
-  const groups = Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(at * 2).toString(16)).join(':');
-  return `[${LOOPBACK_OF[groups] ?? groups}]`;
+  return formatAddress(bytes.length === 4 ? 4 : 6, BigInt(`0x${bytes.toString('hex')}`));
 }

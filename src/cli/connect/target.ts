@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { serviceUrlOf } from '../../base/net/listen-host.ts';
 import { autoCaIn } from '../../config/auto-tls.ts';
 import { setIn, withoutLineEnd } from '../../config/environment.ts';
 import type { Raw } from '../../config/load.ts';
@@ -18,8 +19,6 @@ export interface ConnectionTarget {
 }
 
 const DEFAULT_SERVER = 'http://127.0.0.1:8080';
-/** The address at which this machine reaches a server that listens on all addresses. */
-const LOOPBACK_OF: Readonly<Record<string, string>> = { '': '127.0.0.1', '0.0.0.0': '127.0.0.1', '::': '::1' };
 /** The variables that choose a service: by its address, by its data folder, or by the settings with which it listens. */
 const CHOOSING_VARIABLES = [
   'IPPOOL_SERVER',
@@ -123,10 +122,9 @@ function ownServer(env: NodeJS.ProcessEnv): string {
 function serverIn(env: NodeJS.ProcessEnv): string | undefined {
   const socket = setIn(env, 'IPPOOL_SOCKET');
   if (socket !== undefined) return `unix:${resolve(socket)}`;
-  const host = setIn(env, 'IPPOOL_HOST') ?? setIn(env, 'IPAM_HOST') ?? '';
+  const host = setIn(env, 'IPPOOL_HOST') ?? setIn(env, 'IPAM_HOST') ?? '127.0.0.1';
   const port = setIn(env, 'IPPOOL_PORT') ?? setIn(env, 'IPAM_PORT') ?? '8080';
-  const name = LOOPBACK_OF[host] ?? host;
-  const url = `http://${name.includes(':') ? `[${name}]` : name}:${port}`;
+  const url = serviceUrlOf('http', host, port);
   return URL.canParse(url) && port !== '0' ? url : undefined;
 }
 

@@ -11,6 +11,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { resolve } from 'node:path';
+import { serviceUrlOf } from '../../base/net/listen-host.ts';
 import { knownServers } from '../../features/hypervisors/agent/nodes.ts';
 import { DEFAULT_SETTINGS_FILE, readSettings } from '../../features/hypervisors/agent/settings.ts';
 import type { LostQuorum } from '../../base/lost-quorum.ts';
@@ -220,12 +221,5 @@ async function ownUrl({ socket, host, port, tls }: Config, env: NodeJS.ProcessEn
   const saved = usableLogin(env)?.server;
   return saved?.startsWith(`${scheme}:`) && (await isThisService(saved, port))
     ? saved
-    : `${scheme}://${urlHost(host)}:${port}`;
-}
-
-/** Formats a listen address as the host of a URL. A wildcard address becomes the loopback address. */
-function urlHost(host: string): string {
-  if (host === '0.0.0.0') return '127.0.0.1';
-  if (host === '::') return '[::1]';
-  return host.includes(':') ? `[${host}]` : host;
+    : serviceUrlOf(scheme, host, port);
 }

@@ -17,8 +17,8 @@ describe('serverOfContainer', () => {
   const rows: readonly [args: readonly string[], url: RegExp][] = [
     [['--host', '0.0.0.0'], /^http:\/\/127\.0\.0\.1:\d+$/],
     [['--host', '127.0.0.2'], /^http:\/\/127\.0\.0\.2:\d+$/],
-    [['--host', '::'], /^http:\/\/\[::1\]:\d+$/],
-    [['--host', '::1'], /^http:\/\/\[[0:]+:1\]:\d+$/],
+    [['--host', '::'], /^http:\/\/127\.0\.0\.1:\d+$/],
+    [['--host', '::1'], /^http:\/\/\[::1\]:\d+$/],
     [['--socket', socket], new RegExp(`^unix:${socket}$`)],
   ];
   for (const [args, url] of rows) {

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { serviceUrlOf } from '../../../base/net/listen-host.ts';
 import type { TokenRequest } from '../../../api/schemas/tokens.ts';
 import { ApiError, Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
@@ -8,7 +9,7 @@ import { servedCertificate } from '../../doctor/certificates.ts';
 import { readTextIfExists, SETTINGS_FOLDER, writeSetupFile } from '../files.ts';
 import { ifPermitted } from '../service.ts';
 import { setupRefusal, type SetupStep } from '../steps.ts';
-import { autoCaOf, ENDPOINT_TIMEOUT_MS, isThisService, PUBLIC_CA_PATH, serviceUrlOf } from './endpoint.ts';
+import { autoCaOf, ENDPOINT_TIMEOUT_MS, isThisService, PUBLIC_CA_PATH } from './endpoint.ts';
 import { rootLogin } from './root-login.ts';
 import type { ServiceSettings } from './settings.ts';
 

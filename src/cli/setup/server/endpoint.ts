@@ -1,9 +1,10 @@
 // How the programs of this machine reach its service.
 import type { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { isWildcardHost, serviceUrlOf } from '../../../base/net/listen-host.ts';
 import { Client } from '../../../client/client.ts';
 import { nodeFetch } from '../../../client/node-fetch.ts';
 import { CA_CERTIFICATE, isCertifiable, PUBLIC_CA } from '../../../config/auto-tls.ts';
@@ -50,11 +51,6 @@ export function autoCaOf({ autoTls }: Config): string | undefined {
   return autoTls && readTextIfExists(join(autoTls.dir, CA_CERTIFICATE));
 }
 
-export function serviceUrlOf(scheme: 'http' | 'https', host: string, port: number): string {
-  const name = isAny(host) ? LOOPBACK : host;
-  return `${scheme}://${isIPv6(name) ? `[${name}]` : name}:${port}`;
-}
-
 export async function answersAt({ url, ca }: ServiceEndpoint): Promise<boolean> {
   const client = new Client({ server: url, fetch: nodeFetch(undefined, { ca: ca() }), timeout: ENDPOINT_TIMEOUT_MS });
   return client.health().then(
@@ -80,8 +76,10 @@ export function urlHostnameOf(url: string): string {
 async function leadsHere(name: string, host = '::'): Promise<boolean> {
   const resolve = async (text: string) =>
     (await lookup(text, { all: true }).catch(() => [])).map(({ address }) => address);
-  const own = isAny(host) ? readOwnAddresses().map(({ ip }) => ip) : await resolve(host);
-  return (await resolve(name)).some((address) => own.includes(address) || (isAny(host) && isLoopback(address)));
+  const own = isWildcardHost(host) ? readOwnAddresses().map(({ ip }) => ip) : await resolve(host);
+  return (await resolve(name)).some(
+    (address) => own.includes(address) || (isWildcardHost(host) && isLoopback(address)),
+  );
 }
 
 /** The names and addresses in a certificate, without wildcards. */
@@ -96,10 +94,6 @@ export function covers(certificate: X509Certificate, name: string): boolean {
   return (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined;
 }
 
-function isAny(host: string): boolean {
-  return host === '0.0.0.0' || host === '::';
-}
-
 async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config): Promise<string> {
   const names = [LOOPBACK, 'localhost', ...certificateNames(leaf), ...allowedHosts].filter(
     (name) => isCertifiable(name) && covers(leaf, name),
@@ -107,7 +101,7 @@ async function localNameOf(leaf: X509Certificate, { host, allowedHosts }: Config
   for (const name of names) if (await leadsHere(name, host)) return name;
   const name = names.find((each) => !isIP(each));
   const remedy = name
-    ? `Add this line to /etc/hosts: ${isAny(host) ? LOOPBACK : host} ${name}`
+    ? `Add this line to /etc/hosts: ${isWildcardHost(host) ? LOOPBACK : host} ${name}`
     : 'Name the service with ippool setup server --name NAME';
   throw setupRefusal(`The certificate in IPPOOL_TLS_CERT has no name that leads to the service on ${host}. ${remedy}`);
 }

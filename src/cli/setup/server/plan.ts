@@ -1,5 +1,6 @@
 // Plans `ippool setup server`. The steps create the tokens before the service listens for other hosts, so it is never open to everyone.
 import { X509Certificate } from 'node:crypto';
+import { serviceUrlOf } from '../../../base/net/listen-host.ts';
 import { serversOf } from '../../../features/hypervisors/agent/settings.ts';
 import { parseTlsNames, TLS_NAMES_RULE } from '../../../config/auto-tls.ts';
 import type { Config } from '../../../config/config.ts';
@@ -23,7 +24,6 @@ import {
   certificateNames,
   LOOPBACK,
   PUBLIC_CA_PATH,
-  serviceUrlOf,
 } from './endpoint.ts';
 import { agentOfLocalService, agentTokenSteps, isConnected, planReconnection, readAgent } from './local-agent.ts';
 import { isLoggedIn, loginStep } from './root-login.ts';

@@ -1,4 +1,5 @@
 // A trial is another ippool on the port of the stopped service, such as one that was started by hand or in a container.
+import { serviceUrlOf } from '../../../base/net/listen-host.ts';
 import { clusterBackend } from '../../../config/cluster-backend.ts';
 import type { Config } from '../../../config/config.ts';
 import { commandLine } from '../../advice/command-line.ts';
@@ -7,7 +8,7 @@ import { trialServerAt } from '../local-service.ts';
 import type { Programs } from '../programs.ts';
 import { hasJournal } from '../service-data.ts';
 import { setupRefusal } from '../steps.ts';
-import { answersAt, LOOPBACK, serviceUrlOf } from './endpoint.ts';
+import { answersAt, LOOPBACK } from './endpoint.ts';
 
 const BACKUP = 'trial.gz';
 

@@ -1,6 +1,7 @@
 // Tells the operator what to do about the other hosts after a recovery.
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { isWildcardHost, serviceUrlOf } from '../../../../base/net/listen-host.ts';
 import { reconnectCommand } from '../../../../api/wording/reconnect-words.ts';
 import type { Client } from '../../../../client/client.ts';
 import { machineAddresses } from '../../../../config/machine-names.ts';
@@ -10,7 +11,7 @@ import { readAgentStatus } from '../../agent-status.ts';
 import { poll } from '../../poll.ts';
 import type { Programs } from '../../programs.ts';
 import { Admin } from '../admin.ts';
-import { serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
+import { urlHostnameOf } from '../endpoint.ts';
 import { readAgent } from '../local-agent.ts';
 import type { Goal } from '../plan.ts';
 import { ServiceSettings } from '../settings.ts';
@@ -25,7 +26,7 @@ const OWN_HOST_WAIT_MS = 60_000;
  * undefined if the user has chosen a name for the service, or if no address fits.
  */
 export function nearbyUrlOf({ backup, formerUrls }: RecoveryPlan, { names, config }: Goal): string | undefined {
-  if (names.length > 0 || !config.autoTls || !['0.0.0.0', '::'].includes(config.host)) return undefined;
+  if (names.length > 0 || !config.autoTls || !isWildcardHost(config.host)) return undefined;
   const own = machineAddresses();
   const interfaces = Object.values(networkInterfaces())
     .flatMap((entries = []) => entries)

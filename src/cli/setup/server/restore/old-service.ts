@@ -1,4 +1,5 @@
 // Looks for the service that a recovery is about to replace.
+import { serviceUrlOf } from '../../../../base/net/listen-host.ts';
 import { knownServers } from '../../../../features/hypervisors/agent/nodes.ts';
 import { type AgentSettings, serversOf } from '../../../../features/hypervisors/agent/settings.ts';
 import { RETIRE_COMMAND } from '../../../../api/values/succession.ts';
@@ -7,7 +8,7 @@ import { readSuccession } from '../../../../server/succession/file.ts';
 import { formerUrls } from '../../../../server/succession/recover.ts';
 import { readTextIfExists } from '../../files.ts';
 import { setupRefusal } from '../../steps.ts';
-import { isThisService, serviceUrlOf, urlHostnameOf } from '../endpoint.ts';
+import { isThisService, urlHostnameOf } from '../endpoint.ts';
 import { isNode, readNode } from '../node/node.ts';
 import type { RestoredAuthority } from './authority.ts';
 import type { Backup } from './backup.ts';
