@@ -34,10 +34,11 @@ COPY --from=build /image/ /
 # The data folder is created before VOLUME, so that a new named volume inherits its owner.
 # If you use a bind mount instead, run `chown 10001:10001` on the host's folder.
 COPY --from=build --chown=10001:10001 /data/ /var/lib/
+# The host :: means IPv4 and, if the kernel has it, IPv6. Rootless Podman forwards `localhost` over either.
 # With IPPOOL_IN_IMAGE, a server without a token serves the container's host as well as the container itself.
 ENV PATH=/usr/bin \
     NODE_ENV=production \
-    IPPOOL_HOST=0.0.0.0 \
+    IPPOOL_HOST=:: \
     IPPOOL_IN_IMAGE=true \
     IPPOOL_DATA=/var/lib/ippool
 VOLUME /var/lib/ippool

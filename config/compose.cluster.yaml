@@ -158,9 +158,10 @@ networks:
   # etcd asks for no credentials, and other machines can reach an ordinary network if this host forwards packets.
   store:
     internal: true
-    # Under Docker, this also keeps out the users of this host. Run `docker compose down` first. Podman refuses the option.
-    # driver_opts:
-    #   com.docker.network.bridge.inhibit_ipv4: 'true'
+    # This host gets no address in the network, so its users cannot reach etcd either. Podman refuses the option: delete
+    # these two lines, and run Podman without root, which keeps the network away from other users.
+    driver_opts:
+      com.docker.network.bridge.inhibit_ipv4: 'true'
 
 volumes:
   etcd-1:

@@ -99,6 +99,8 @@ install_all() {
     cached real-host-resolvers unpack_from_release trixie systemd-resolved libnss-libvirt
     cached real-host-etcd unpack_from_release trixie etcd-server etcd-client
     cached real-host-docker unpack_from_release trixie docker.io docker-cli docker-buildx docker-compose containerd runc tini
+    cached real-host-podman unpack_from_release trixie podman conmon netavark passt uidmap golang-github-containers-common \
+      golang-github-containers-image libassuan9 libgpgme11t64 libsubid5
     cached real-host-nginx unpack_from_release trixie nginx
     cached real-host-firewalls unpack_from_release trixie ufw firewalld python3-firewall python3-nftables python3-dbus
     cached real-host-cron unpack_from_release trixie cron cron-daemon-common

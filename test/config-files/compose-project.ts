@@ -10,7 +10,7 @@ const IMAGES: readonly [image: RegExp, command: string, env: Readonly<Record<str
     'ippool',
     {
       NODE_ENV: 'production',
-      IPPOOL_HOST: '0.0.0.0',
+      IPPOOL_HOST: '::',
       IPPOOL_IN_IMAGE: 'true',
       IPPOOL_DATA: '/var/lib/ippool',
     },

@@ -55,7 +55,7 @@ describe('the image of the Dockerfile', { skip }, () => {
 
   it('the image listens on all addresses of the container, and keeps its data in one volume', async () => {
     const { IPPOOL_HOST, IPPOOL_DATA, NODE_ENV } = environmentOf(image);
-    assert.deepEqual([IPPOOL_HOST, NODE_ENV], ['0.0.0.0', 'production']);
+    assert.deepEqual([IPPOOL_HOST, NODE_ENV], ['::', 'production']);
     assert.deepEqual(Object.keys(image.Volumes ?? {}), [IPPOOL_DATA]);
     assert.deepEqual(Object.keys(image.ExposedPorts ?? {}), ['8080/tcp']);
     const { uid, gid, mode } = await stat(join(root, IPPOOL_DATA ?? ''));
@@ -199,7 +199,7 @@ describe('the image of the Dockerfile', { skip }, () => {
     const volume = await newVolume('metrics');
     const proxy = 'http://127.0.0.1:3128';
     const withProxy = ['env', `http_proxy=${proxy}`, `HTTPS_PROXY=${proxy}`, 'NODE_USE_ENV_PROXY=1'];
-    for (const args of [[], ['--host', '::'], ['--host', '::1'], SOCKET]) {
+    for (const args of [[], ['--host', '0.0.0.0'], ['--host', '::1'], SOCKET]) {
       const server = await start(t, volume, ['--metrics-port', '127.0.0.1:9090', ...args]);
       await untilHealthy(server, withProxy, args.join(' '));
       await server.stop();

@@ -28,7 +28,7 @@ export function missingRealHost(): string | false {
 
 /** What a host needs to run a container engine. */
 interface Engine {
-  /** Unpacked packages, which become a part of the host's root. */
+  /** Unpacked packages, which become a part of the host's root. Colons separate several folders. */
   readonly packages: string;
   /** The engine mounts overlays in this folder, so it cannot be on the host's own overlay. */
   readonly dataFolder: string;

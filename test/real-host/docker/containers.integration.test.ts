@@ -25,7 +25,7 @@ const [BACK_UP, RESTORE, UPGRADE, [MOVE], RESTORE_CLUSTER, [UPGRADE_CLUSTER]] = 
   '## Clusters',
   '### Upgrade a cluster',
 ].map((heading) => shellBlocks(PAGE, heading));
-const [MOVE_ETCD] = /docker compose up [^`]*etcd-3/.exec(pageText('CHANGELOG.md'))!;
+const [RUST_RUN] = /^docker run .*/m.exec(pageText('test/docs/guides/rust-ippool.sh'))!;
 const [RESUME_CLUSTER] = /docker compose exec [^`]*resume/.exec(pageText(PAGE))!;
 
 /** The manual's forms for a single server, in the order of its blocks. */
@@ -55,6 +55,21 @@ const ADD_ROUTER = [
   'ip route add default via 10.7.0.1; ip route add default via fd00:7::1',
 ];
 
+const FROM_ROUTER = 'ip netns exec router';
+const FORGED = "-H 'Host: localhost:8080'";
+
+/** A seccomp profile under which `socket(AF_INET6, …)` fails with EAFNOSUPPORT, as it does on a kernel without IPv6. */
+const WITHOUT_IPV6 = JSON.stringify({
+  defaultAction: 'SCMP_ACT_ALLOW',
+  syscalls: [
+    { names: ['socket'], args: [{ index: 0, op: 'SCMP_CMP_EQ', value: 10 }], action: 'SCMP_ACT_ERRNO', errnoRet: 97 },
+  ],
+});
+
+/** Runs Podman without root. The test host has neither controllers for control groups nor a file system for a user's overlays. */
+const podman = (words: string) =>
+  `su - anna -c 'podman --runtime runc --storage-driver vfs --cgroup-manager cgroupfs ${words}'`;
+
 /** The commands in the comment at the top of a Compose file. */
 function commandsOf(file: string): { start: string[]; request: string } {
   const start = [...pageText(`config/${file}`).matchAll(/^# ((?:printf|docker|curl) .*)/gm)].map(([, line]) => line);
@@ -83,6 +98,27 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     const [, ...cells] = tableRows(PAGE, 'started with').find(([first]) => first === `\`${startedWith}\``)!;
     const names = (await site.names()).split('\n');
     for (const cell of cells) assert.ok(names.includes(cell.split('`')[1]), `${cell} in ${names.join(' ')}`);
+  }
+
+  /** @param prefix runs curl on another machine, or is empty */
+  async function status(prefix: string, address: string, flags = '', path = 'api/v1/ip/allocations'): Promise<number> {
+    const curl = `curl -sS -o /dev/null -w '%{http_code}' ${flags} 'http://${address}:8080/${path}'`;
+    return Number(await site.run(`${prefix} ${curl}`));
+  }
+
+  /** Asserts that an ordinary user of the host cannot reach etcd, not even by naming the bridge of its network. */
+  async function assertEtcdIsPrivate(): Promise<void> {
+    const ip = await site.run(
+      `docker inspect --format '{{.NetworkSettings.Networks.config_store.IPAddress}}' config-etcd-1-1`,
+    );
+    const id = await site.run(`docker network inspect --format '{{.Id}}' config_store`);
+    const url = `http://${ip.trim()}:2379/version`;
+    assert.match(await site.run(`docker exec config-ippool-1-1 wget -q -O - ${url}`), /etcdserver/);
+
+    for (const flags of ['', `--interface br-${id.slice(0, 12)}`]) {
+      const curl = `setpriv --reuid nobody curl -s -m 3 -o /dev/null -w '%{http_code}' ${flags} ${url}`;
+      assert.equal((await site.attempt(curl)).stdout, '000', flags);
+    }
   }
 
   it("the README's container allocates an address, and the installation page's container finds it in the same volume", async () => {
@@ -266,48 +302,74 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
   });
 
   it("the manual's upgrade keeps the pool of a container that the Rust ippool's command started without a volume", async () => {
-    const [start] = /^docker run .*/m.exec(pageText('test/docs/guides/rust-ippool.sh'))!;
-    await site.run(BUILD, start);
+    await site.run(BUILD, RUST_RUN);
     await site.allocate('vm-1');
     await site.run(...UPGRADE[0]);
     await site.assertPool(ONE_VM);
   });
 
   it("without a token, the Rust ippool's command serves the host, but no other machine, over IPv4, IPv6, and the host's network", async (t) => {
-    const [start] = /^docker run .*/m.exec(pageText('test/docs/guides/rust-ippool.sh'))!;
     t.after(() => site.attempt('ip link delete lan', 'ip netns delete router'));
-    const status = async (prefix: string, address: string, flags = '', path = 'api/v1/ip/allocations') =>
-      Number(
-        await site.run(`${prefix} curl -sS -o /dev/null -w '%{http_code}' ${flags} 'http://${address}:8080/${path}'`),
-      );
-    const router = 'ip netns exec router';
-    const forged = "-H 'Host: localhost:8080'";
     const firstToken = `--json '{"name":"admin","role":"admin"}'`;
-    await site.run(...ADD_ROUTER, BUILD, start);
+    await site.run(...ADD_ROUTER, BUILD, RUST_RUN);
     await site.allocate('vm-1');
 
     for (const address of ['localhost', '127.0.0.1', '[::1]']) assert.equal(await status('', address), 200, address);
     for (const address of ['10.7.0.2', '[fd00:7::2]']) {
-      assert.equal(await status(router, address), 401, address);
-      assert.equal(await status(router, address, '', 'readyz'), 200, address);
+      assert.equal(await status(FROM_ROUTER, address), 401, address);
+      assert.equal(await status(FROM_ROUTER, address, '', 'readyz'), 200, address);
     }
-    assert.equal(await status(router, '10.7.0.2', forged), 401);
+    assert.equal(await status(FROM_ROUTER, '10.7.0.2', FORGED), 401);
 
     // Docker's proxy for IPv6 hides the source. That is the limit which SECURITY.md names, and it does not reach the first token.
-    assert.equal(await status(router, '[fd00:7::2]', forged), 200);
-    assert.equal(await status(router, '[fd00:7::2]', `${forged} ${firstToken}`, 'api/v1/tokens'), 403);
+    assert.equal(await status(FROM_ROUTER, '[fd00:7::2]', FORGED), 200);
+    assert.equal(await status(FROM_ROUTER, '[fd00:7::2]', `${FORGED} ${firstToken}`, 'api/v1/tokens'), 403);
     const [advice] = /docker exec [^"]*/.exec(await site.run(`curl -sS ${firstToken} localhost:8080/api/v1/tokens`))!;
     const [token] = /ipp_\S+/.exec(await site.run(advice.replace('CONTAINER', 'ippool')))!;
-    assert.equal(await status(router, '[fd00:7::2]', forged), 401);
-    assert.equal(await status(router, '10.7.0.2', `--oauth2-bearer ${token}`), 200);
+    assert.equal(await status(FROM_ROUTER, '[fd00:7::2]', FORGED), 401);
+    assert.equal(await status(FROM_ROUTER, '10.7.0.2', `--oauth2-bearer ${token}`), 200);
 
-    await site.run('docker rm --force ippool', `${start.replace('-p 8080:8080', '--network host')} --host ::`);
+    await site.run('docker rm --force ippool', RUST_RUN.replace('-p 8080:8080', '--network host'));
     await site.allocate('vm-1');
     for (const address of ['10.7.0.2', '[fd00:7::2]']) {
       assert.equal(await status('', address), 200, address);
-      assert.equal(await status(router, address, forged), 401, address);
+      assert.equal(await status(FROM_ROUTER, address, FORGED), 401, address);
     }
   });
+
+  it("under rootless Podman, the Rust ippool's command serves localhost, but no other machine, over IPv4 and IPv6", async (t) => {
+    t.after(() => site.attempt('set +e', podman('rm --force ippool'), 'ip link delete lan', 'ip netns delete router'));
+    await site.run(...ADD_ROUTER, BUILD, 'useradd --create-home anna', `docker save ippool | ${podman('load')}`);
+    await site.run(podman(RUST_RUN.replace('docker ', '')));
+    await site.allocate('vm-1');
+
+    for (const address of ['localhost', '127.0.0.1', '[::1]']) assert.equal(await status('', address), 200, address);
+
+    // The container has the host's routes, and takes their gateway for its engine. A forged Host therefore needs another source.
+    await site.run(
+      'ip -n router address add 10.7.0.3/24 dev eth0',
+      'ip -n router address add fd00:7::3/64 dev eth0 nodad',
+    );
+    for (const [address, neighbor] of [
+      ['10.7.0.2', '10.7.0.3'],
+      ['[fd00:7::2]', 'fd00:7::3'],
+    ]) {
+      assert.equal(await status(FROM_ROUTER, address), 401, address);
+      assert.equal(await status(FROM_ROUTER, address, `${FORGED} --interface ${neighbor}`), 401, address);
+    }
+  });
+
+  for (const [kernel, flag] of [
+    ['has no IPv6', '--security-opt seccomp=without-ipv6.json'],
+    ['has switched IPv6 off', '--sysctl net.ipv6.conf.all.disable_ipv6=1'],
+  ]) {
+    it(`if the kernel ${kernel}, the container serves its host, its own commands, and its health check`, async () => {
+      await site.run(BUILD, `echo '${WITHOUT_IPV6}' > without-ipv6.json`, RUN.replace('-d', `-d ${flag}`));
+      await site.allocate('vm-1');
+      assert.match(await site.run('docker exec ippool ippool list'), /vm-1/);
+      await site.host.until('docker exec ippool healthcheck');
+    });
+  }
 
   it('compose.yaml starts with the commands in its comment, and keeps its network when the variable is no longer set', async () => {
     const { start, request } = commandsOf('compose.yaml');
@@ -346,10 +408,12 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     });
   }
 
-  it('another machine that routes through the host reaches neither the etcd nor the data of compose.cluster.yaml', async (t) => {
+  it("neither the host's users nor a machine that routes through the host can reach the etcd of compose.cluster.yaml", async (t) => {
     t.after(() => site.attempt('ip link delete lan', 'ip netns delete router', 'iptables --policy FORWARD DROP'));
     await site.run(...ADD_ROUTER, ...commandsOf('compose.cluster.yaml').start);
     await site.untilReady(...PORTS);
+    await assertEtcdIsPrivate();
+
     // Docker leaves this policy alone on a host that already forwards packets, as a hypervisor does.
     await site.run('iptables --policy FORWARD ACCEPT', 'ip -n router route add default via 10.7.0.2');
 
@@ -428,7 +492,12 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
           (await site.run('cat events')).match(/^ippool-.*/gm),
           NODES.flatMap((node) => [`${node} die`, `${node} health_status: healthy`]),
         );
-        if (!file.includes('postgres')) await site.run(select(file), MOVE_ETCD);
+        if (file.includes('postgres')) return;
+
+        // The network of 2.0.0 admits the host's users, and keeps its options until it is created again.
+        await site.run(select(file), 'docker compose down', 'docker compose up -d');
+        await site.untilReady(...PORTS);
+        await assertEtcdIsPrivate();
       }));
   }
 });

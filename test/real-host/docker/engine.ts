@@ -2,18 +2,20 @@ import { cached } from '../../support/programs/cache.ts';
 import { missingProgram } from '../../support/programs/tools.ts';
 import { missingRealHost, RealHost } from '../host.ts';
 
+const PACKAGES = ['real-host-docker', 'real-host-podman'];
+
 /** For `skip`: why a host with Docker cannot be booted, or false. */
 export function missingDockerHost(): string | false {
-  return missingRealHost() || missingProgram(() => cached('real-host-docker'));
+  return missingRealHost() || missingProgram(() => PACKAGES.map(cached));
 }
 
 /**
- * Boots a host that has Debian's Docker and Compose, and no images. {@link startDocker} starts the engine.
+ * Boots a host that has Debian's Docker, Compose, and Podman, and no images. {@link startDocker} starts the engine.
  *
  * The host has no controllers for control groups, so Docker discards a container's limits.
  */
 export function makeDockerHost(shared: Readonly<Record<string, string>>, name?: string): Promise<RealHost> {
-  return RealHost.make(shared, name, { packages: cached('real-host-docker'), dataFolder: '/var/lib/docker' });
+  return RealHost.make(shared, name, { packages: PACKAGES.map(cached).join(':'), dataFolder: '/var/lib/docker' });
 }
 
 /** Starts the engine, now and at every boot, as the installation of its packages does. */

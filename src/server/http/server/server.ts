@@ -50,7 +50,8 @@ export async function listen(
   const { server, connections } = serverOf(handler, options);
   await new Promise<void>((resolve, reject) => {
     server.once('error', (cause) => reject(listenError(cause, host, port)));
-    server.listen({ port, host, backlog: BACKLOG }, resolve);
+    // Without a host, Node listens on :: too, but falls back to 0.0.0.0 if the kernel has no IPv6.
+    server.listen({ port, host: host === '::' ? undefined : host, backlog: BACKLOG }, resolve);
   });
   return {
     url: urlOf(options.tls ? 'https' : 'http', server.address() as AddressInfo),
