@@ -475,8 +475,8 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
     assertUpgrade(commandsOf('compose.yaml').start, () => site.run('cd config', ...UPGRADE[1])));
 
   for (const file of CLUSTERS) {
-    it(`${file} of the previous release keeps its pool and its names, and the manual's upgrade stops a node only when the last one is healthy`, () =>
-      assertUpgrade(commandsOf(file).start, async () => {
+    it(`${file} of the previous release keeps its pool and its names, and the manual's upgrade stops a node only when the last one is healthy`, async () => {
+      await assertUpgrade(commandsOf(file).start, async () => {
         const format = `'{{index .Actor.Attributes "com.docker.compose.service"}} {{.Action}}'`;
         const lines = UPGRADE_CLUSTER.filter((line) => file.includes('postgres') || !line.includes('PostgreSQL'));
         await site.untilReady(...PORTS);
@@ -492,12 +492,14 @@ describe('ippool under Docker', { skip: missingDockerHost() }, () => {
           (await site.run('cat events')).match(/^ippool-.*/gm),
           NODES.flatMap((node) => [`${node} die`, `${node} health_status: healthy`]),
         );
-        if (file.includes('postgres')) return;
+      });
+      if (file.includes('postgres')) return;
 
-        // The network of 2.0.0 admits the host's users, and keeps its options until it is created again.
-        await site.run(select(file), 'docker compose down', 'docker compose up -d');
-        await site.untilReady(...PORTS);
-        await assertEtcdIsPrivate();
-      }));
+      // The network of 2.0.0 admits the host's users, and keeps its options until it is created again.
+      await site.run(select(file), 'docker compose down', 'docker compose up -d');
+      await site.untilReady(...PORTS);
+      await assertEtcdIsPrivate();
+      assert.equal(await status('', 'localhost', '', 'api/v1/ip/vm-1'), 200);
+    });
   }
 });
