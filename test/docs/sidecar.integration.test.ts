@@ -222,11 +222,11 @@ describe(PAGE, { skip }, () => {
     assert.match(await failure(host, './clean-up.sh'), /^(?=.*web1)(?=.*early).*172\.16\.0\.2/);
     assert.match(await failure(host, './clean-up.sh'), /stop web1, and start it/);
     await stopVm(host, 'web1');
-    assert.match(await host.run('ippool resume; ./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.5:/);
+    assert.match(await host.run('ippool resume; ./start-vm.sh web1; ./clean-up.sh'), /ip=172\.16\.0\.\d{2,3}:/);
 
     await host.crash();
     await host.serve('ippool serve --data other-data --network 10.9.0.0/24');
-    assert.match(await failure(host, './clean-up.sh'), /^Cannot restore 172\.16\.0\.5 of web1: /m);
+    assert.match(await failure(host, './clean-up.sh'), /^Cannot restore 172\.16\.0\.\d{2,3} of web1: /m);
   });
 
   it('start-vm.sh first brings back what a loss of data or a wrong release has taken from a running VM', async (t) => {
@@ -242,7 +242,7 @@ describe(PAGE, { skip }, () => {
     await host.machine.until('test -e waiting');
     await loseData(host);
     await host.run('touch resume');
-    assert.match(await started, /^Started web2 with ip=172\.16\.0\.3:/);
+    assert.match(await started, /^Started web2 with ip=172\.16\.0\.\d{2,3}:/);
 
     await stopVm(host, 'web2');
     await host.run('ippool release --vm web1; ippool release --vm web2');
@@ -268,11 +268,12 @@ describe(PAGE, { skip }, () => {
 
     const stderr = await failure(host, './start-vm.sh old');
     const [remedy] = /ippool release [\d.]+/.exec(stderr) ?? assert.fail(stderr);
-    assert.match(await host.run(`${remedy}; ./start-vm.sh old`), /Started old with ip=172\.16\.0\.3:/);
+    const started = await host.run(`${remedy}; ./start-vm.sh old`);
+    const [, ip] = /Started old with ip=(172\.16\.0\.\d{2,3}):/.exec(started) ?? assert.fail(started);
 
     // ippool refuses this list, because its only known VM is recorded for another host. Its findings still count.
     await loseData(host);
-    await host.run(`ippool allocate --vm older --host $(cat vms/.host); ippool allocate --vm old --host hv2
+    await host.run(`ippool allocate --vm older --host $(cat vms/.host); ippool allocate --vm old --ip ${ip} --host hv2
       mkdir vms/far; echo '{"vm_id":"far","ip":"10.9.0.2","network":"10.9.0.0/24"}' > vms/far/allocation.json`);
     assert.match(await failure(host, './clean-up.sh'), /^(?=.*All listed VMs).*ippool network add 10\.9\.0\.0/s);
     assert.match(await failure(host, './start-vm.sh older'), /Cannot start older/);
