@@ -116,6 +116,7 @@ export interface TestApp
   readonly reducers: Reducers;
   readonly health: Health;
   readonly installation: InstallationState;
+  readonly doubts: Doubts;
   readonly observed: Observed;
   readonly proposalTable: ProposalTable;
   readonly feed: Feed;
@@ -178,7 +179,8 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
   const reducers = reducersOf(pool, tokens, installation, plans, observed, records, proposalTable, hosts, roster);
   const store = storeOf?.(reducers) ?? givenStore ?? new MemoryStore();
   const feed = feedOf(store);
-  const applier = new Applier(reducers, searchOrigin, new Doubts(pool, () => 0.5));
+  const doubts = new Doubts(pool, () => 0.5);
+  const applier = new Applier(reducers, searchOrigin, doubts);
   await store.open(applier.deliverTo({ publish: (delivered) => feed.publish(delivered) }, store.backlog));
   const cidr = parseCidr(options.cidr ?? '172.16.0.0/24');
   if (!cidr) throw new Error(`${options.cidr ?? ''} is not a network`);
@@ -292,7 +294,7 @@ export async function createTestApp(options: AppOptions = {}): Promise<TestApp> 
     clock.elapsed += ms;
   };
   const states = { pool, installation, observed, proposalTable, reducers };
-  return { handler, koa, ...states, health, feed, deliveries, invitations, ...cases, clock, pass, log };
+  return { handler, koa, ...states, health, feed, deliveries, invitations, ...cases, doubts, clock, pass, log };
 }
 
 /** A predictable random source: 0, 0.1 … 0.9, 0 … */

@@ -83,6 +83,8 @@ export class Service {
   /** Starts on a copy of the data. The operator has recreated the tokens that it lacks. */
   async restartWith(copy, { isRestore = false } = {}): Promise<void> {
     const tokens = this.events.filter((event) => event.type === 'token_added' && !copy.includes(event));
+    // Only a clean stop leaves the data with its record of that.
+    const doubts = copy === this.events ? this.#app.doubts.openAt(this.now) : 'all';
     const store = new MemoryStore();
     const commit = store.commit.bind(store);
     store.commit = (events) => {
@@ -97,6 +99,7 @@ export class Service {
     for (const event of [...copy, ...tokens]) await store.commit([event]);
     if (isRestore) await store.commit(this.#app.reducers.afterRestore(this.now));
     await this.#app.hostNotes.open();
+    if (copy.length > 0) this.#app.doubts.raise(this.#app.hostWait.isOn ? 'all' : doubts);
   }
 
   /** The hosts that `ippool status` names. */
