@@ -21,6 +21,7 @@ import { limitSettings } from './limit-settings.ts';
 import { readSettingsFile } from './settings-file.ts';
 import { type Raw, SettingValues } from './setting-values.ts';
 import { isLoopback } from './setting-parsers.ts';
+import { withoutBrackets } from '../base/net/host-name.ts';
 
 export { type Raw, SERVE_SETTINGS };
 
@@ -74,7 +75,7 @@ export function loadConfig(
   const data = basename(program ?? '') === 'ipam' ? (values.given('data') ?? './ipam-data') : values.get('data');
   const allowed = values.get('allow-host');
   const advertiseUrl = values.get('advertise-url') ?? (cluster && apiUrlOf(cluster, served ? 'https' : 'http'));
-  const advertised = advertiseUrl === undefined ? [] : [new URL(advertiseUrl).hostname.replace(/^\[|\]$/g, '')];
+  const advertised = advertiseUrl === undefined ? [] : [withoutBrackets(new URL(advertiseUrl).hostname)];
   const autoTls = autoTlsSettings(values, member?.file.data_dir ?? data, [...advertised, ...allowed, host]);
   const oidc = oidcSettings(values);
 

@@ -126,3 +126,8 @@ export class DnsDomains {
     return { name, aliases: [...aliases].filter((alias) => alias !== name) };
   }
 }
+
+/** Removes the brackets that a URL puts around an IPv6 address. */
+export function withoutBrackets(host: string): string {
+  return host.replace(/^\[|\]$/g, '');
+}

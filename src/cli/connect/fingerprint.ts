@@ -4,6 +4,7 @@ import { isIP } from 'node:net';
 import { connect, type DetailedPeerCertificate } from 'node:tls';
 import { Unreachable } from '../../client/errors.ts';
 import { type ClientTls, explainTls, TlsError } from '../../client/tls-error.ts';
+import { withoutBrackets } from '../../base/net/host-name.ts';
 
 const TIMEOUT_MS = 5000;
 
@@ -30,7 +31,7 @@ export async function caWithFingerprint(url: string, fingerprint: string, tls: C
 }
 
 async function presentedChain({ hostname, port }: URL, tls: ClientTls): Promise<Buffer[]> {
-  const host = hostname.replace(/^\[|\]$/g, '');
+  const host = withoutBrackets(hostname);
   const target = { host, port: Number(port || 443), ...(isIP(host) === 0 && { servername: host }) };
   const socket = connect({ ...tls, ...target, rejectUnauthorized: false });
   try {

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { HealthReport } from '../../api/schema.ts';
 import { ApiError, Client } from '../../client/client.ts';
+import { withoutBrackets } from '../../base/net/host-name.ts';
 
 const CONNECT_MS = 3000;
 
@@ -31,7 +32,7 @@ export async function acceptsConnections(server: string): Promise<boolean> {
   const socket =
     protocol === 'unix:'
       ? connect(server.slice(protocol.length))
-      : connect(Number(port || (protocol === 'https:' ? 443 : 80)), hostname.replace(/^\[|\]$/g, ''));
+      : connect(Number(port || (protocol === 'https:' ? 443 : 80)), withoutBrackets(hostname));
   try {
     await once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_MS) });
     return true;

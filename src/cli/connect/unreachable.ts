@@ -11,6 +11,7 @@ import { localAgent } from './agent-target.ts';
 import { acceptsConnections } from './identify.ts';
 import { isLoginFor, isSameServer, usableLogin } from './login.ts';
 import { isLocalServer } from './target.ts';
+import { withoutBrackets } from '../../base/net/host-name.ts';
 
 const SET_ADDRESS = 'set its address with --server or IPPOOL_SERVER';
 const LOOKUP_MS = 2000;
@@ -66,7 +67,7 @@ function checkAdviceFor(urls: readonly string[]): string {
 /** Whether all URLs point to the given host, judging by its name and by the addresses that the name resolves to. */
 async function areOn(host: string, urls: readonly string[]): Promise<boolean> {
   const shortOf = (name: string) => (isIP(name) === 0 ? name.toLowerCase().replace(/\..*/, '') : name);
-  const names = urls.map((url) => URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '');
+  const names = urls.map((url) => withoutBrackets(URL.parse(url)?.hostname ?? ''));
   if (names.every((name) => shortOf(name) === shortOf(host))) return true;
   const addressesOf = async (name: string) => {
     const resolve = () => lookup(name, { all: true }).catch(() => []);

@@ -5,6 +5,7 @@ import { connect } from 'node:tls';
 import type { Config } from '../../config/config.ts';
 import { DAY_MS } from '../../base/time-units.ts';
 import { type Diagnosis, ok, problem, warning } from './diagnosis.ts';
+import { withoutBrackets } from '../../base/net/host-name.ts';
 
 /** How long before its expiry a certificate causes a warning. The alert in config/monitoring uses the same period. */
 const SOON_MS = 14 * DAY_MS;
@@ -20,7 +21,7 @@ export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, 
     'Authority of etcd (--etcd-ca)': etcdTls?.ca,
   };
   const findings = Object.entries(files).flatMap(([about, pem]) => (pem ? [checkExpiry(about, pem, now)] : []));
-  const name = advertiseUrl === undefined ? host : new URL(advertiseUrl).hostname.replace(/^\[|\]$/g, '');
+  const name = advertiseUrl === undefined ? host : withoutBrackets(new URL(advertiseUrl).hostname);
   if (tls?.current.cert && !ANY.has(name)) findings.push(...checkName(new X509Certificate(tls.current.cert), name));
   return findings;
 }
@@ -29,7 +30,7 @@ export function checkCertificates({ tls, etcdTls, host, advertiseUrl }: Config, 
 export async function servedCertificate(server: string, timeoutMs: number): Promise<X509Certificate | undefined> {
   if (!server.startsWith('https:')) return undefined;
   const { hostname, port } = new URL(server);
-  const host = hostname.replace(/^\[|\]$/g, '');
+  const host = withoutBrackets(hostname);
   // Skipping verification is safe, because nothing is sent over this connection.
   const options = { host, port: Number(port || 443), rejectUnauthorized: false };
   const socket = connect(isIP(host) > 0 ? options : { ...options, servername: host });

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { PoolError } from '../../base/errors.ts';
+import { withoutBrackets } from '../../base/net/host-name.ts';
 
 const SAFE: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 /** Docker's and Podman's names for a container's host. Nobody can register a name below .internal. */
@@ -65,7 +66,7 @@ function refuseTwoHosts(rawHeaders: readonly string[]): void {
 
 function refuseForeignHost(host: string, allowed: readonly string[]): void {
   const name = withoutDot(host.replace(/:\d*$/, '').toLowerCase());
-  const local = !name.includes('.') || name.endsWith('.localhost') || isIP(name.replace(/^\[|\]$/g, '')) !== 0;
+  const local = !name.includes('.') || name.endsWith('.localhost') || isIP(withoutBrackets(name)) !== 0;
   if (local || allowed.some((one) => name === one || (one.startsWith('.') && name.endsWith(one)))) return;
   const flag = /^[\w.-]{1,128}$/.test(name) ? `--allow-host ${name}` : '--allow-host';
   throw foreignOriginError('Host', host, `use the address or machine name of this service, or start it with ${flag}`);

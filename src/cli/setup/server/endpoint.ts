@@ -16,6 +16,7 @@ import { flagError } from '../../parse/input.ts';
 import { readTextIfExists, SETTINGS_FOLDER } from '../files.ts';
 import { CA_PATH } from '../service.ts';
 import { setupRefusal } from '../steps.ts';
+import { withoutBrackets } from '../../../base/net/host-name.ts';
 
 /** A copy of the CA's certificate that every user can read. */
 export const PUBLIC_CA_PATH = join(SETTINGS_FOLDER, PUBLIC_CA);
@@ -69,7 +70,7 @@ export async function isThisService(url: string, port: number): Promise<boolean>
 }
 
 export function urlHostnameOf(url: string): string {
-  return new URL(url).hostname.replace(/^\[|\]$/g, '');
+  return withoutBrackets(new URL(url).hostname);
 }
 
 /** Whether a name or an address leads to a service of this machine that listens on `host`. */
