@@ -12,7 +12,7 @@ import type { LocatedAllocation } from '../pool/allocation/located-allocation.ts
 import type { RosterDispute } from '../roster/events.ts';
 import { MovedGuests } from '../host-lists/moved-guests.ts';
 import { type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
-import { isElsewhere, recordOf } from './records.ts';
+import { isOnOtherHost, recordOf } from './records.ts';
 
 /** Where the guest of a host's record is. */
 type Whereabouts = { readonly is: 'here' | 'unknown' } | { readonly is: 'elsewhere'; readonly host: string };
@@ -28,7 +28,7 @@ export async function straysIn(core: Core, scope: Scope, folder: HookFolder): Pr
   const check = (file: SavedFile): void => {
     const { address, isOutdated } = file;
     const record = address && !address.isCopy && !isOutdated && recordOf(core, scope, address);
-    if (!record || !isElsewhere(record, folder.call.host)) return;
+    if (!record || !isOnOtherHost(record, folder.call.host)) return;
     strays.push({ file, dispute: { network: record.network.id, ip: address.ip, vm_id: record.allocation.vm_id } });
   };
   await new TimeSlicer().each(folder.files, check, NAME_COST);

@@ -34,7 +34,7 @@ export function isHooksOwn({ allocation: { attributes } }: LocatedAllocation): b
 }
 
 /** Whether a fixed address is recorded for another host. */
-export function isElsewhere({ allocation: { attributes } }: LocatedAllocation, host: string): boolean {
+export function isOnOtherHost({ allocation: { attributes } }: LocatedAllocation, host: string): boolean {
   return attributes.host !== undefined && !isOnHost(attributes, host) && !attributes.floating;
 }
 
@@ -44,7 +44,7 @@ export function addressOf(vmId: string, { network, allocation }: LocatedAllocati
 }
 
 /** Whether a record is the very allocation that was saved. A new VM with the same ID may have the same address. */
-export function isSaved(address: SavedAddress, record: LocatedAllocation): boolean {
+export function isSavedAllocation(address: SavedAddress, record: LocatedAllocation): boolean {
   return (
     isSameAddress(address, addressOf(address.vmId, record)) && record.allocation.allocated_at === address.allocatedAt
   );

@@ -26,7 +26,7 @@ import {
 } from './file-name.ts';
 import { deferredText, hasLeftText, releaseWarningOf, unknownOriginText } from './messages.ts';
 import { whereaboutsOf } from './migrations.ts';
-import { addressOf, isHooksOwn, isSaved } from './records.ts';
+import { addressOf, isHooksOwn, isSavedAllocation } from './records.ts';
 
 interface HookCaller {
   readonly host: string;
@@ -98,7 +98,7 @@ export class HookReleases {
       const addresses = saved.flatMap((name) => parseFileName(name) ?? []);
 
       if (addresses.length > 0) {
-        const only = (located: LocatedAllocation) => addresses.some((address) => isSaved(address, located));
+        const only = (located: LocatedAllocation) => addresses.some((address) => isSavedAllocation(address, located));
         orders = await this.release(scope, { ...caller, ...vm, saved, isStop, only });
       }
       if (saved.includes(`${vm.vmId},arrived`)) await this.#arrive(scope, vm);
@@ -169,7 +169,8 @@ export class HookReleases {
     if (!this.#isFormerRun(scope, vm)) return;
     const own = saved.filter((name) => name.startsWith(`${foldVm(vm.vmId)},`));
     const addresses = own.flatMap((name) => parseFileName(name) ?? []).filter(({ boot, isCopy }) => boot && !isCopy);
-    if (!this.#fixedOn(scope, vm).some((record) => addresses.some((address) => isSaved(address, record)))) return;
+    if (!this.#fixedOn(scope, vm).some((record) => addresses.some((address) => isSavedAllocation(address, record))))
+      return;
 
     const change = { meta: { marks: { byHook: 'allocated' as const } } };
     await this.#change(scope, vm, ({ network, allocation }, origin) =>

@@ -13,7 +13,7 @@ import type { SavedEntry } from './call.ts';
 import { isSuperseded } from './doubts.ts';
 import { fileNameOf, type SavedAddress, shortVrf } from './file-name.ts';
 import { CONTENT_COST, type HookFolder, NAME_COST, type SavedFile } from './folder.ts';
-import { addressOf, isElsewhere, isHooksOwn, isSameAddress, recordOf, recordsInAnyVrf } from './records.ts';
+import { addressOf, isOnOtherHost, isHooksOwn, isSameAddress, recordOf, recordsInAnyVrf } from './records.ts';
 
 /** An ID that can begin the name of a file. An import may have recorded others. */
 const PLAIN_ID = /^[\w+~{}][\w.:@+~{}-]{0,127}$/;
@@ -139,7 +139,7 @@ export class FolderUpkeep {
         return;
       }
 
-      const hasLeft = record !== undefined && isElsewhere(record, folder.call.host);
+      const hasLeft = record !== undefined && isOnOtherHost(record, folder.call.host);
       if (hasLeft && folder.elsewhere.size < this.#maxChanges) folder.elsewhere.add(file.vmId);
 
       // A pending release names its allocation by the time in the file's name.

@@ -1,7 +1,7 @@
 import type { Span } from '../../../base/collections/span.ts';
 
 /** Guests may have the addresses that a region would give out next; see ../decide/choice/lost-choices.ts. */
-export interface Doubt {
+export interface ChoiceDoubt {
   /** How much of the next choices to skip, from 0 to 1. */
   readonly share: number;
   /** The offset from which they are counted. The default is the stored cursor, so that two skips cannot add up to a whole round. */
@@ -17,7 +17,7 @@ export class SearchCursor {
   /** The offset that the strategy allocated last; undefined when there is none. */
   last: bigint | undefined;
   /** No event or snapshot stores it. */
-  doubt: Doubt | undefined;
+  doubt: ChoiceDoubt | undefined;
   #start: bigint | undefined;
 
   /**

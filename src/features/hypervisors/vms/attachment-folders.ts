@@ -9,7 +9,7 @@ import type { HookCall, HookOrders } from '../../../core/hook/call.ts';
 import { doubtfulFiles } from '../../../core/hook/doubts.ts';
 import { CONTENT_COST, HookFolder, NAME_COST, type SavedFile } from '../../../core/hook/folder.ts';
 import type { Hooks } from '../../../core/hook/hooks.ts';
-import { isSaved, recordOf } from '../../../core/hook/records.ts';
+import { isSavedAllocation, recordOf } from '../../../core/hook/records.ts';
 import type { HostLists } from '../../../core/host-lists/host-lists.ts';
 import { type Labeled, markOf } from '../../../core/own-labels.ts';
 import { attachmentsOn } from '../../../core/pool/allocation/attachment-hosts.ts';
@@ -132,7 +132,7 @@ export class AttachmentFolders {
   #endWithBoot(scope: Scope, folder: HookFolder, file: SavedFile): Promise<void> {
     return this.#attachments.collectOf(scope, file.vmId, (key) => {
       const record = this.#recordOf(scope, file);
-      if (!record || !file.address || !isSaved(file.address, record)) return false;
+      if (!record || !file.address || !isSavedAllocation(file.address, record)) return false;
       const isOwn = markOf(record.allocation.attributes.meta, 'machine') === folder.call.machine;
       return isOwn && this.#recorded(scope, folder, file).has(key);
     });

@@ -6,7 +6,7 @@ import { clipSpans, joinSpans, type Span, spanAt } from '../../../../base/collec
 import { DAY_MS } from '../../../../base/time-units.ts';
 import type { Network } from '../../network/network.ts';
 import { strategyIn } from '../../space/network-pools.ts';
-import type { Doubt } from '../../space/search-cursor.ts';
+import type { ChoiceDoubt } from '../../space/search-cursor.ts';
 import type { FindObstacle } from '../../space/skipping.ts';
 import { type Need, regionOf } from './need.ts';
 import { preferredOffsets } from './unused-addresses.ts';
@@ -73,6 +73,6 @@ function nextSticky(network: Network, need: Need): bigint[] {
   return offsets;
 }
 
-function shareOf(offsets: readonly bigint[], { share }: Doubt): bigint[] {
+function shareOf(offsets: readonly bigint[], { share }: ChoiceDoubt): bigint[] {
   return offsets.slice(0, Math.floor(offsets.length * share));
 }
