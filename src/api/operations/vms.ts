@@ -118,7 +118,7 @@ export const VM_OPERATIONS = {
         vrf,
         query('all_vrfs', 'required to release addresses of several VRFs, tenants, or hosts at once', FLAG),
         HOST_QUERY,
-        query('instance', 'release nothing unless a PUT has named this instance last', INSTANCE),
+        query('instance', 'release the VM only if it belongs to this instance', INSTANCE),
         dryRun,
         ACTOR,
       ],

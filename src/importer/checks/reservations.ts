@@ -41,8 +41,8 @@ export async function planReservations(
     const { mention, network, text } = each;
     if (!network) {
       notes.leaveOut(each, `if you need this network, run ippool network add ${text}`);
-    } else if (isRange(mention) && (divided.has(network) ? isForVms(mention) : isHostRange(mention))) {
-      notes.leaveOut(each, `it is for VMs; ${reserveAdviceOf(text, network)}`);
+    } else if (isRange(mention) && (divided.has(network) ? isForVms(mention) : isHostRange(mention, network.cidr))) {
+      notes.leaveOut(each, `it is left free for VMs; ${reserveAdviceOf(text, network)}`);
     } else if (isToReserve(rows, each, options.reserve)) {
       wanted.push({ ...each, network });
     } else if (!rows.dynamicRanges.has(mention)) {

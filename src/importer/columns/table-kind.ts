@@ -31,16 +31,22 @@ export function tableKindOf(columns: readonly ColumnEvidence[]): TableKind {
 }
 
 /**
- * In a list of networks, the CIDRs under `Network` are the networks to add. Only beside the names of devices do they say where each row
+ * In a list of networks, the CIDRs under `Network` are the networks to add. Only if they repeat, or stand beside the names of devices, do they say where each row
  * gets an address.
  */
 export function judgeNetworkColumn(columns: readonly ColumnEvidence[]): Verdict {
   const network = withField(columns, 'network');
   const isListed =
     network?.isChosen === false &&
+    !repeatsValue(network) &&
     !withField(columns, 'cidr', 'subnet', 'prefix') &&
     !columns.some(({ words }) => /^(?:host|device|server|machine|instance|guest)$/.test(words));
   return isListed ? { readings: [[[network, 'cidr']]] } : AS_HEADINGS_SAY;
+}
+
+function repeatsValue({ values }: ColumnEvidence): boolean {
+  const filled = values.filter(Boolean);
+  return new Set(filled).size < filled.length;
 }
 
 function listsNetworks(columns: readonly ColumnEvidence[]): boolean {

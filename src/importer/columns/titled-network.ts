@@ -122,7 +122,7 @@ export function whyTitle(network: TitledNetwork | undefined): string {
 }
 
 function textOf(row: InputRow): string {
-  return filledCellsOf(row).join(' ');
+  return filledCellsOf(row).join('\t');
 }
 
 function cidrsIn(text: string): Cidr[] {

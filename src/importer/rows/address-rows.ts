@@ -202,7 +202,7 @@ export class AddressRows {
 
     const hasStatus = IN_USE.test(values.status ?? '');
     const isInUse = hasStatus || this.#options.isInUse(row);
-    const label = isDynamic ? 'DHCP' : row.cells.join(' ');
+    const label = isDynamic ? 'DHCP' : row.cells.join('\t');
     onBareRange(row.line, { isInUse, isDynamic: saysDynamic(label) });
     if (!hasStatus && isForVms({ range, label })) return true;
 

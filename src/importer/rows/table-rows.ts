@@ -2,14 +2,14 @@ import { VM_ID } from '../../api/values/vm-id.ts';
 import { saysNoAddress } from '../formats/address-list.ts';
 import { ColumnReader, columnTitleOf, type Fields, headingKeyOf, type InputColumn } from '../formats/columns.ts';
 import { quotedExcerpt, type Warn } from '../../base/input/file-error.ts';
-import { mentionsIn } from '../formats/mentions.ts';
+import { isRange, mentionsIn } from '../formats/mentions.ts';
 import { addressIn, hasAddress, networkIn } from '../formats/spelling.ts';
 import { type HeadingCounter, type InputRow, type InputTable, isTitleRow } from '../formats/table.ts';
 import type { Passage } from '../formats/whole-text.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';
-import { endsBelowDynamic } from '../columns/bands.ts';
+import { endsBelowDynamic, saysDynamic } from '../columns/bands.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, cidrOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
 import { type Converted, describePlace, FileRows } from './file-rows.ts';
@@ -110,11 +110,12 @@ export async function rowsOfTables(
     const reading = { table, titles, text, offset, rows, vrfs, hasOtherTables: known.length > 1 };
     const isRead = known.includes(table) && (await readTable(reading, options, count));
     if (!isRead) {
-      if (tables.length > 1) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
-      if (!known.includes(table)) {
-        rows.mention(mentionsOf(withCellsLabeled(table), titled, isDynamic), offset);
-        noteSkippedTable(rows, table, offset, isDynamic);
-      }
+      const mentions = known.includes(table) ? [] : mentionsOf(withCellsLabeled(table), titled, isDynamic);
+      // The notes say what becomes of each range.
+      const hasOnlyRanges = mentions.length > 0 && mentions.every(isRange);
+      if (tables.length > 1 && !hasOnlyRanges) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
+      rows.mention(mentions, offset);
+      if (!known.includes(table)) noteSkippedTable(rows, table, offset, isDynamic);
     }
 
     mention(prose?.below ?? []);
@@ -432,6 +433,8 @@ function adviceBesideNetworks(
       ? `To import them as networks, run the import again and add ${mapFlag(column, 'cidr')}`
       : "They are not within their row's network";
   }
+
+  if (saysDynamic(column.heading)) return 'They count as in use';
 
   // As `ranges`, a single address would leave its network with only that address.
   const hasSingles = sample.some(({ cells }) => addressIn(cells[column.index] ?? ''));

@@ -60,7 +60,7 @@ export function noteSkippedTable(
   for (const { line, cells } of table.rows) {
     for (const column of columns) {
       const range = parseRange(addressIn(cells[column.index] ?? '') ?? '');
-      const label = isDynamic ? 'DHCP' : [...cells, column.heading].join(' ');
+      const label = isDynamic ? 'DHCP' : [...cells, column.heading].join('\t');
       if (range) rows.unreadSettings.push({ line: offset + line, range, text: column.heading, label, column });
     }
   }

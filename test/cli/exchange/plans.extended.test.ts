@@ -162,6 +162,8 @@ describe('a plan that divides a network into bands', () => {
     'a table of ranges': [fixture('05-bands.md'), '51-199 251-254', '10.0.5.0/24'],
     'a table that reserves it for them': [page(bands('Block|Purpose', 'Reserved for virtual machines')), BAND],
     'a table that adds containers': [page(bands('Range|Use', 'Production VMs and LXC (no DHCP)')), BAND],
+    'a table that adds CTs': [page(bands('Range|Use', 'VMs and CTs')), BAND],
+    'a table that names their host': [page(bands('Range|Use', 'VMs (hosted on pve1)')), BAND],
     'a table with a column for each end': [page(bands('From|To|Use', 'VMs', '|')), BAND],
     'a table of IP ranges': [page(bands('IP Range|Description', 'VMs')), BAND],
     'a table of first and last IPs': [page(bands('Start IP|End IP|Name', 'KVM guests', '|')), BAND],
@@ -195,6 +197,20 @@ describe('a plan that divides a network into bands', () => {
     'of VM hosts': band('VM hosts'),
     'of appliances for VMs': band('VM backup appliances'),
     'of VMs on another platform': band('VMs on Hyper-V'),
+    'of servers without VMs': band('Physical servers (no VMs)'),
+    'that is never for VMs': band('Wi-Fi clients, never VMs'),
+    'of storage for VMs': [page(table('Range|Use|Notes', '10.7.0.50-199|Storage|for VMs')), OTHERS],
+    'in a sentence that mentions VMs': [
+      page('The router hands out 10.7.0.50-199 to laptops, so keep VMs below that.'),
+      OTHERS,
+    ],
+    'from which the router serves VMs': [
+      page('VMs get their addresses from the router, which leases 10.7.0.50-199.'),
+      OTHERS,
+    ],
+    'below a subheading of DHCP': [page(`## DHCP\n\n### Pools\n\n${table('Range|Use', '10.7.0.50-199|VMs')}`), OTHERS],
+    'in a row of existing VMs': [`Lab ${LAB}\nType,IP,Description\nVM,10.7.0.1-10.7.0.23,Kubernetes workers`, '24-254'],
+    'of a few hosts': [page('Host range: 10.7.0.20-29'), '2-9 11-19 30-254'],
     'of Wi-Fi guests': band('Guests'),
     'of existing VMs': band('Existing VMs'),
     'that VMs share with other devices': band('Cameras and VMs'),
@@ -235,6 +251,12 @@ describe('a column of CIDRs under the heading Network', () => {
       }),
       '1-99 200-254',
     ],
+  });
+
+  it('gives each row an address if the network repeats', async (t) => {
+    const site = await start(t);
+    await site.import('network,description\n10.6.0.0/24,printer\n10.6.0.0/24,scanner');
+    assert.deepEqual(await site.held(), ['10.6.0.2', '10.6.0.3']);
   });
 
   for (const heading of ['hostname', 'Host', 'VM']) {
