@@ -5,6 +5,7 @@
  * node-fetch.ts for Unix sockets and custom TLS, or one that calls the service in the same process.
  */
 
+import { DEFAULT_GRACE_SECONDS } from '../api/values/limits.ts';
 import type { AuditEntry, Tenure } from '../api/schemas/history.ts';
 import type { OfferRequest, OfferResponse, ReconcileRequest, ReconcileResponse } from '../api/schemas/host-lists.ts';
 import type { Activity } from '../api/schemas/activity.ts';
@@ -269,7 +270,8 @@ export class Client {
   /** Reports allocations whose VM is not in the list of existing VMs. Releases them only with `dry_run: false`. */
   reconcile(request: ReconcileRequest): Promise<ReconcileResponse> {
     // A repeated list lacks the VMs that were created meanwhile, and only the grace period protects their addresses.
-    const isRepeatable = request.grace_seconds !== 0;
+    const { grace_seconds = DEFAULT_GRACE_SECONDS, dry_run = true } = request;
+    const isRepeatable = dry_run || this.#transport.retryFor < (grace_seconds * 1000) / 2;
     return this.#transport.json('POST /api/v1/reconcile', { body: request, isRepeatable });
   }
 

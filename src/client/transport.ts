@@ -124,6 +124,8 @@ export class Transport {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: Fetch;
   readonly #timeout: number;
+  /** See {@link ClientOptions.retryFor}. */
+  readonly retryFor: number;
   readonly #retrier: Retrier;
   readonly #resendsOnce: boolean;
   readonly #beforeChange: ClientOptions['beforeChange'];
@@ -145,6 +147,7 @@ export class Transport {
     };
     this.#fetch = send ?? (socketPath === undefined ? fetch : overSocket(socketPath));
     this.#timeout = timeout;
+    this.retryFor = retryFor;
     this.#retrier = retrierFor(retryFor);
     this.#resendsOnce = resendsOnce;
     this.#beforeChange = options.beforeChange;

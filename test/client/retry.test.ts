@@ -69,9 +69,10 @@ describe("the client's option retryFor", () => {
     }
   });
 
-  it('retryFor never repeats a list without a grace period, a release by address, or another change', async (t) => {
+  it('retryFor never repeats a list with a short grace period, a release by address, or another change', async (t) => {
     const calls: ((client: Client) => Promise<unknown>)[] = [
       (client) => client.reconcile({ live: ['a'], grace_seconds: 0, dry_run: false }),
+      (client) => client.reconcile({ live: ['a'], grace_seconds: 1, dry_run: false }),
       ({ ip }) => ip.releaseByIp('172.16.0.2'),
       ({ allocations }) => allocations.release('id'),
       ({ allocations }) => allocations.create({ network: 'default' }),
