@@ -65,7 +65,7 @@ export function readClusterFile(path: string): ClusterFile {
   if (!isObject(parsed)) {
     throw new PoolError('usage', `${path} must contain one JSON object`, { field: '--config' });
   }
-  return checkClusterFile(parsed as Record<string, unknown>, (field) => `"${field}" in ${path}`);
+  return checkClusterFile(parsed, (field) => `"${field}" in ${path}`);
 }
 
 /**

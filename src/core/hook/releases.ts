@@ -169,8 +169,9 @@ export class HookReleases {
     if (!this.#isFormerRun(scope, vm)) return;
     const own = saved.filter((name) => name.startsWith(`${foldVm(vm.vmId)},`));
     const addresses = own.flatMap((name) => parseFileName(name) ?? []).filter(({ boot, isCopy }) => boot && !isCopy);
-    if (!this.#fixedOn(scope, vm).some((record) => addresses.some((address) => isSavedAllocation(address, record))))
+    if (!this.#fixedOn(scope, vm).some((record) => addresses.some((address) => isSavedAllocation(address, record)))) {
       return;
+    }
 
     const change = { meta: { marks: { byHook: 'allocated' as const } } };
     await this.#change(scope, vm, ({ network, allocation }, origin) =>
