@@ -1,5 +1,4 @@
 import type { Static } from 'typebox';
-import { nullable } from '../schema.ts';
 import * as Type from 'typebox';
 
 // The members of a cluster. The fields follow go-ipam's code and documentation, with some additions.
@@ -45,10 +44,9 @@ const ClusterMember = Type.Object({
   version: Type.Union([Type.String(), Type.Null()], Unknown),
   raft_index: Count,
   applied_index: Count,
-  lag: nullable(
-    Type.Integer(),
-    'the number of committed entries that this member has not yet applied; null if unknown',
-  ),
+  lag: Type.Union([Type.Integer(), Type.Null()], {
+    description: 'the number of committed entries that this member has not yet applied; null if unknown',
+  }),
   db_size_bytes: Count,
   db_in_use_bytes: Count,
   db_quota_bytes: Count,
