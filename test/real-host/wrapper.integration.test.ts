@@ -130,7 +130,10 @@ describe('the installation of the settings file, the libvirt wrapper, and the ti
       ['ippool-leaks', INSTALL_LEAK_TIMER, pasted('/usr/local/bin/ippool-end-leaks')],
     ]) {
       await host.write(`/etc/cron.d/${name}`, former);
-      await assert.rejects(paste('', block), new RegExp(`${name} has lines that this script did not write.*Then delete it`));
+      await assert.rejects(
+        paste('', block),
+        new RegExp(`${name} has lines that this script did not write.*Then delete it`),
+      );
       assert.equal(await host.run(`cat /etc/cron.d/${name}`), former);
     }
   });
