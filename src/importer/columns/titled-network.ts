@@ -85,7 +85,8 @@ function chosenAmong(lines: readonly string[]): Cidr[] {
 export function mentionsOf(rows: readonly InputRow[], earlier: readonly TitledNetwork[], isDynamic = false): Mention[] {
   let networks = earlier.slice(0, 1).map(({ cidr }) => cidr);
   return rows.flatMap((row) => {
-    let text = textOf(row);
+    // The tabs tell isForVms where a cell ends.
+    let text = filledCellsOf(row).join('\t');
     const named = cidrsIn(text).filter(({ family }) => family === 4);
     if (named.length > 0) networks = named;
     const [only, other] = networks;
@@ -122,7 +123,7 @@ export function whyTitle(network: TitledNetwork | undefined): string {
 }
 
 function textOf(row: InputRow): string {
-  return filledCellsOf(row).join('\t');
+  return filledCellsOf(row).join(' ');
 }
 
 function cidrsIn(text: string): Cidr[] {

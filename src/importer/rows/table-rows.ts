@@ -9,7 +9,7 @@ import type { Passage } from '../formats/whole-text.ts';
 import { PoolError } from '../../base/errors.ts';
 import { contains, formatCidr } from '../../base/net/cidr.ts';
 import type { Progress } from '../requests/progress.ts';
-import { endsBelowDynamic, saysDynamic } from '../columns/bands.ts';
+import { endsBelowDynamic, isForVms, saysDynamic } from '../columns/bands.ts';
 import { AddressRows } from './address-rows.ts';
 import { cellValuesOf, cidrOf, rangeTextOf, saysInUse, withWholeVmId } from '../columns/cells.ts';
 import { type Converted, describePlace, FileRows } from './file-rows.ts';
@@ -111,9 +111,9 @@ export async function rowsOfTables(
     const isRead = known.includes(table) && (await readTable(reading, options, count));
     if (!isRead) {
       const mentions = known.includes(table) ? [] : mentionsOf(withCellsLabeled(table), titled, isDynamic);
-      // The notes say what becomes of each range.
-      const hasOnlyRanges = mentions.length > 0 && mentions.every(isRange);
-      if (tables.length > 1 && !hasOnlyRanges) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
+      // A table of bands is used, and the notes say what becomes of each.
+      const hasBands = mentions.every(isRange) && mentions.some(isForVms);
+      if (tables.length > 1 && !hasBands) warn(`Ignored ${tableNameOf(table, file)}: ${whyIgnored(table)}`);
       rows.mention(mentions, offset);
       if (!known.includes(table)) noteSkippedTable(rows, table, offset, isDynamic);
     }
