@@ -495,7 +495,7 @@ describe('config/vm-run.sh', { skip }, () => {
     );
     await run('ip route add 192.0.2.0/24 via 172.16.5.11');
     await assertRefused(
-      'IPPOOL_VM_NETWORK=bridged vm-run.sh run a --bridge lan0 -- true',
+      'IPPOOL_VM_NETWORK=bridged vm-run.sh run b --bridge lan0 -- true',
       125,
       /172\.16\.5\.11 is a next hop on lan0/,
     );

@@ -140,9 +140,11 @@ describe('the compiled client', () => {
     const { packages, sources } = await loadedBy((env) => execFileSync(process.execPath, args, { cwd: ROOT, env }));
     assert.deepEqual(packages, []);
     assert.deepEqual(sources.filter((path) => !path.startsWith('client/')).sort(), [
+      'api/values/limits.ts',
       'api/values/notes.ts',
       'base/lost-quorum.ts',
       'base/timing/retry.ts',
+      'base/try-parse-json.ts',
     ]);
   });
 });

@@ -1,6 +1,7 @@
 import { reducersWithStates } from '../../../../src/server/wiring/reducers.ts';
 import { secretDigestOf } from '../../../../src/base/process/secret.ts';
 import { AddressSpace } from '../../../../src/core/pool/address-space.ts';
+import { markOf } from '../../../../src/core/own-labels.ts';
 import type { PoolEvent } from '../../../../src/core/pool/events/events.ts';
 import { reservingHostOf } from '../../../../src/core/pool/reservation/reservation.ts';
 import { heldIn } from '../../../../src/features/hypervisors/holds/held-addresses.ts';
@@ -151,8 +152,10 @@ export class Ledger {
       if (event.type === 'ip_updated' && event.before && 'linked_uuid' in event.before) {
         this.#stage.count(event.linked_uuid ? 'link: made' : 'link: ended');
       }
-      // The token of an agent has the name of its host.
-      if (event.type === 'ip_released' && event.description === 'imported' && event.actor.startsWith('hv')) {
+      // The token of an agent has the name of its host. An address that an agent adds inherits the description of its VM.
+      const isImported =
+        event.type === 'ip_released' && event.description === 'imported' && !markOf(event.meta, 'addedByAgent');
+      if (isImported && event.actor.startsWith('hv')) {
         this.#stage.fail('entered address released', `${event.actor} has released ${event.ip}`, event.ip);
       }
     }
