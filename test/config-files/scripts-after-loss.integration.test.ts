@@ -346,7 +346,8 @@ describe('the scripts after a loss', { skip: missingHost() || missingProgram(pre
     await cni('ADD', 'hv2', 'far');
     const before = await owners();
 
-    await cni('STATUS', 'hv1', '', under(boot, `machine ${id}`));
+    await run('cp -a /var/lib/cni /var/lib/clone');
+    await cni('STATUS', 'hv1', '', under(boot, `machine ${id}`, '/var/lib/clone /var/lib/cni'));
     assert.deepEqual(await owners(), before);
 
     const started = await Promise.all(['restarts', 'new'].map((name) => cni('ADD', 'hv1', name, under(boot))));

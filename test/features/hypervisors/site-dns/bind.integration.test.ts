@@ -118,7 +118,7 @@ describe('updates of BIND', { skip: missingSite() }, () => {
     // A network without a domain keeps its PTR records across a restart.
     await site.kill('8080.pid');
     await site.serve(zones);
-    await site.allocate('b', 'www', { ptr: 'b.other.test' });
+    await site.allocate('b', 'www', { ip: '10.88.0.3', ptr: 'b.other.test' });
     await site.expect(REVERSE, marked('2.0.88', 'PTR', 'mail.other.test'), marked('3.0.88', 'PTR', 'b.other.test'));
 
     await site.call('PATCH /networks/default', DOMAIN);
