@@ -168,6 +168,7 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
       tofu('plan -detailed-exitcode');
       assert.deepEqual(await addressesOf('a'), addresses);
       assert.equal(terminal.run('cp terraform.tfstate upgraded').status, 0);
+      const [{ labels }] = await Array.fromAsync(client.allocations.list({ vm_id: 'a' }));
 
       tofu('apply -auto-approve -replace=module.vm.restapi_object.vm');
       assert.deepEqual(await addressesOf('a'), addresses);
@@ -175,7 +176,11 @@ describe('config/terraform', { skip: missingAutomation() }, () => {
       await assert.rejects(client.vms.get('a'), { status: 404 });
 
       // The upgraded resource also releases the addresses if it is destroyed without a replacement.
-      await client.vms.set('a', { nics: [{ name: 'eth0', networks: ['default'] }] });
+      await client.vms.set(
+        'a',
+        { nics: [{ name: 'eth0', networks: ['default'] }] },
+        { instance: labels['ippool/instance'] },
+      );
       assert.equal(terminal.run('cp upgraded terraform.tfstate').status, 0);
       tofu('destroy -auto-approve');
       await assert.rejects(client.vms.get('a'), { status: 404 });

@@ -165,7 +165,7 @@ describe('the saved responses of config/vm-hook.sh', { skip: missingTools({ curl
   it('a start says to upgrade a service that has no routes for the hook', async (t) => {
     const site = await makeSite(t);
     site.handlers.start = (response) => response.writeHead(404).end('{"code":"route_not_found"}');
-    assert.match((await site.attempt('start web')).stderr, /upgrade the service to ippool 2\.0\.0/);
+    assert.match((await site.attempt('start web')).stderr, /upgrade the service before the hook/);
   });
 });
 
