@@ -35,6 +35,18 @@ const RUST: Readonly<Record<string, Check>> = {
     await allocate(site, { vm_id: 'a', hostname: 'web' });
     assert.equal((await allocate(site, { vm_id: 'a' })).body.hostname, 'web');
   },
+  'An unknown field is 400': async (site) => {
+    assert.equal((await allocate(site, { vm_id: 'a', hostnme: 'web' })).status, 400);
+  },
+  'The server listens on 127.0.0.1': async (_, t) => {
+    const server = await startServer({ args: ['--memory'] });
+    t.after(() => server.kill('SIGKILL'));
+    assert.equal(new URL(server.url).hostname, '127.0.0.1');
+
+    // A proxy on this machine passes on the request of another.
+    const headers = { 'X-Forwarded-For': '192.0.2.7' };
+    assert.equal((await fetch(`${server.url}/api/v1/ip/stats`, { headers })).status, 401);
+  },
   'The gateway is never allocated': async () => {
     const site = await startSite({ cidr: '10.0.0.0/30', gateway: { family: 4, value: 0x0a000002n } });
     assert.equal((await allocate(site, { vm_id: 'a' })).body.ip, '10.0.0.1');

@@ -17,7 +17,7 @@ export const CHANGES: readonly Change[] = [
     summary: 'After a stop, a VM gets its previous address again',
     reason: 'Firewall rules and DNS entries stay valid. `--sticky 0` turns it off.',
     differences: [
-      [/^body\.\d+\.sticky_seconds$/, /^0$/, /^86400$/],
+      [/^body\.(\d+\.)?sticky_seconds$/, /^0$/, /^86400$/],
       [/^body\.(details\.)?ip$/, /^"172\.16\.0\.4"$/, /^"172\.16\.0\.2"$/],
     ],
   },
