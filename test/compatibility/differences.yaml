@@ -5,3 +5,5 @@
 #   - commands > serve > flags > --old VALUE is gone
 'The scripts and examples ignore `IPPOOL_HOST`':
   - (hook|scripts > [\w./-]+) > reads > IPPOOL_HOST is gone
+"libvirt's `migrate` call no longer reaches the service":
+  - hook-calls > guest release end - > after changed
