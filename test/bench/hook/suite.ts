@@ -86,6 +86,7 @@ export const hook: Suite<{ readonly rows: readonly Row[]; readonly bursts: reado
       title: 'Parallel calls',
       head: ['calls', 'requests for each', 'host, ms for each'],
       rows: bursts.map(({ name, requests, host }) => [name, requests.toFixed(2), host.toFixed(1)]),
+      notes: ['The CPU time includes a shell that counts each request.'],
     },
   ],
 };
